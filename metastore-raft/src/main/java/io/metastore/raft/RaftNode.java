@@ -576,7 +576,8 @@ public final class RaftNode implements AutoCloseable {
             }
             if (now.ready()) {
                 // Records the new term in the state machine, which does not see configuration entries.
-                appender.append(new LeaderAppender.Append(ByteBuffer.allocate(0), now.term(), status -> {}, rejection -> {}));
+                appender.append(
+                        new LeaderAppender.Append(ByteBuffer.allocate(0), now.term(), status -> {}, rejection -> {}));
             }
         }
     }

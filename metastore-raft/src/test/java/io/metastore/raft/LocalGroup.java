@@ -74,7 +74,10 @@ public final class LocalGroup implements AutoCloseable {
 
     RaftNode start(long id) throws RaftStartException {
         RaftNode node = RaftNode.start(
-                config(id), machine(id), (description, cause) -> fatal.add(id + ": " + description), observers.apply(id));
+                config(id),
+                machine(id),
+                (description, cause) -> fatal.add(id + ": " + description),
+                observers.apply(id));
         nodes.put(id, node);
         return node;
     }
@@ -198,7 +201,9 @@ public final class LocalGroup implements AutoCloseable {
     public static void eventually(String description, BooleanSupplier condition) {
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("timed out waiting for: " + description).isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("timed out waiting for: " + description)
+                    .isLessThan(deadline);
             LockSupport.parkNanos(1_000_000);
         }
     }

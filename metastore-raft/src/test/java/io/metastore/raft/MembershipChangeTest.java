@@ -89,7 +89,9 @@ class MembershipChangeTest {
         assertThat(group.node(leader).changeMembers(RaftMembers.ofVoters(Set.of(other))))
                 .isCompletedExceptionally();
 
-        eventually("the other member is leader", () -> group.node(other).leadership().ready());
+        eventually(
+                "the other member is leader",
+                () -> group.node(other).leadership().ready());
         assertThat(group.node(other).members().voters()).containsExactlyInAnyOrder(leader, other);
         group.change(other, Set.of(other), Set.of());
         assertThat(group.node(other).isSoleVoter()).isTrue();
@@ -103,7 +105,9 @@ class MembershipChangeTest {
         long other = 3 - leader;
         RaftMembers withoutLeader = RaftMembers.ofVoters(Set.of(other));
         assertThat(group.node(leader).changeMembers(withoutLeader)).isCompletedExceptionally();
-        eventually("the other member is leader", () -> group.node(other).leadership().ready());
+        eventually(
+                "the other member is leader",
+                () -> group.node(other).leadership().ready());
         long term = group.node(other).leadership().term();
         group.node(other).transferLeadership(leader);
         eventually("the first member is leader again", () -> {
@@ -113,7 +117,9 @@ class MembershipChangeTest {
 
         assertThat(group.node(leader).changeMembers(withoutLeader)).isCompletedExceptionally();
 
-        eventually("the other member is leader again", () -> group.node(other).leadership().ready());
+        eventually(
+                "the other member is leader again",
+                () -> group.node(other).leadership().ready());
         assertThat(group.node(other).members().voters()).containsExactlyInAnyOrder(leader, other);
     }
 
@@ -127,7 +133,8 @@ class MembershipChangeTest {
         group.change(leader, Set.of(leader, remaining), Set.of());
 
         assertThat(group.node(leader).isNeeded(leaving)).isFalse();
-        eventually("the follower learns that the removal is committed", () -> !group.node(remaining).isNeeded(leaving));
+        eventually("the follower learns that the removal is committed", () -> !group.node(remaining)
+                .isNeeded(leaving));
     }
 
     @Test

@@ -310,7 +310,8 @@ class RaftGroupTest {
         group.startAll();
         long follower = group.awaitFollower();
         RaftNode leader = group.node(group.awaitLeader());
-        eventually("a response from the follower", () -> leader.lastLogIndexOf(follower).isPresent());
+        eventually("a response from the follower", () -> leader.lastLogIndexOf(follower)
+                .isPresent());
 
         group.stop(follower);
 

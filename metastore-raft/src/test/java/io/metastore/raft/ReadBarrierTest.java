@@ -203,8 +203,8 @@ class ReadBarrierTest {
     void readsTheAppliedIndexWithoutHoldingTheBarrierLock() throws Exception {
         CompletableFuture<Boolean> results = new CompletableFuture<>();
         CompletableFuture<Void> read = read();
-        quorum.whileLookingUp = () ->
-                results.complete(completesSoon(() -> quorum.requests.get(0).failed.accept("not yet")));
+        quorum.whileLookingUp = () -> results.complete(
+                completesSoon(() -> quorum.requests.get(0).failed.accept("not yet")));
         assertThat(results.get(10, TimeUnit.SECONDS)).as("by the sweep").isTrue();
 
         quorum.whileLookingUp = () -> {};

@@ -73,7 +73,8 @@ class SoleVoterTest {
             group.start(3);
 
             assertThat(group.awaitLeader()).isEqualTo(3);
-            LocalGroup.eventually("all entries to be applied", () -> group.machine(3).sum() == sum + ADDED);
+            LocalGroup.eventually(
+                    "all entries to be applied", () -> group.machine(3).sum() == sum + ADDED);
             assertThat(group.fatal).isEmpty();
         }
     }

@@ -48,8 +48,8 @@ final class DisturbedPuts {
                 Spread.of((double) ours.failed),
                 Goal.atMost(0)));
         if (etcd.failed + ours.failed > 0) {
-            report.remark("%s: p99 excludes failed puts: etcd %s, MetaStore %s"
-                    .formatted(id, etcd.errors, ours.errors));
+            report.remark(
+                    "%s: p99 excludes failed puts: etcd %s, MetaStore %s".formatted(id, etcd.errors, ours.errors));
         }
     }
 

@@ -63,8 +63,9 @@ final class InstallRows implements RowGroup {
             LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), IDLE))
                     .orThrow();
             MemberConfig config = launcher.configureNewMember(cluster);
-            long id =
-                    loads.driver().admin(CHANGE_TIMEOUT).addMember(config.ports().peerUrl());
+            long id = loads.driver()
+                    .admin(CHANGE_TIMEOUT)
+                    .addMember(config.ports().peerUrl());
             ServerProcess added = launcher.startNewMember(program, config);
             long limit = System.nanoTime() + TIMEOUT.toNanos();
             LoadResult meanwhile = loads.putWhile(

@@ -55,7 +55,11 @@ final class Agreement {
                         List.of("row", "ratio before", "ratio now", "difference"),
                         pairs.stream().map(Pair::cells).toList())
                 + String.format(
-                        Locale.ROOT, "\n%d of %d ratios are within %d %%\n", withinTolerance, pairs.size(), TOLERANCE_PERCENT)
+                        Locale.ROOT,
+                        "\n%d of %d ratios are within %d %%\n",
+                        withinTolerance,
+                        pairs.size(),
+                        TOLERANCE_PERCENT)
                 + (unmatched.isEmpty() ? "" : "In one run only: " + String.join(", ", unmatched.keySet()) + "\n");
     }
 }

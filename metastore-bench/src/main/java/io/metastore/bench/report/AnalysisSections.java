@@ -236,8 +236,7 @@ final class AnalysisSections {
         Optional<Double> before = recording.resource(server, "before", "rss_bytes");
         Optional<Double> after = recording.resource(server, "after", "rss_bytes");
         return before.isPresent() && after.isPresent()
-                ? "%s MiB"
-                        .formatted(Numbers.text((after.get() - before.get()) / 1048576))
+                ? "%s MiB".formatted(Numbers.text((after.get() - before.get()) / 1048576))
                 : "not measured: no process statistics";
     }
 

@@ -54,7 +54,7 @@ final class BenchmarkSections {
                                         .map(Numbers::text)
                                         .orElseGet(() -> "not measured: " + MicroBenchmarks.missingReason(recording))
                                 : "not measured: JVM only",
-                                ours ? "not measured: JMH counts bytes" : "not measured: JVM only"));
+                        ours ? "not measured: JMH counts bytes" : "not measured: JVM only"));
             }
         }
         return """

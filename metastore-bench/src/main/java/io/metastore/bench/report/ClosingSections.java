@@ -164,8 +164,8 @@ final class ClosingSections {
                         .ifPresent(reason -> lines.append("- `%s` on %s: %s\n".formatted(row, server, reason)));
                 recording
                         .earlierFailure(row, server)
-                        .ifPresent(reason ->
-                                lines.append("- `%s` on %s, in an earlier attempt: %s\n".formatted(row, server, reason)));
+                        .ifPresent(reason -> lines.append(
+                                "- `%s` on %s, in an earlier attempt: %s\n".formatted(row, server, reason)));
             }
         }
         return lines.toString();

@@ -30,9 +30,7 @@ final class HeadSections {
                         recording.fact("duration") + "  ",
                         recording.fact("machine") + "; client and servers share the machine  ",
                         recording.profile(),
-                        recording.profile().equals("quick")
-                                ? ", with few rounds and short windows"
-                                : "");
+                        recording.profile().equals("quick") ? ", with few rounds and short windows" : "");
     }
 
     static String summary(Recording recording) {

@@ -107,7 +107,11 @@ final class ReportRows {
         });
         int before = recording.runs(row.id(), Recording.OURS).size();
         for (int round = before; round < before + row.rounds(); round++) {
-            attempt(round, row, recording, server -> recording.addRun(row.id(), server.name(), measureRound(server, row)));
+            attempt(
+                    round,
+                    row,
+                    recording,
+                    server -> recording.addRun(row.id(), server.name(), measureRound(server, row)));
         }
     }
 

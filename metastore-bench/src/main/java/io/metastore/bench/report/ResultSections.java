@@ -93,14 +93,13 @@ final class ResultSections {
 
     private static String mixed(Recording recording) {
         StringBuilder out = new StringBuilder(section("3. Mixed Workload Test"))
-                .append(
-                        parameters(
-                                duration(recording, "w3"),
-                                "Concurrent clients: 30 on one connection",
-                                "Workload distribution: 40% PUT, 40% GET, 10% RANGE, 10% DELETE, as shares of the clients",
-                                "`exact`: as published, a range reads the whole prefix, which grows with every put: a faster server has more to read",
-                                "`capped`: keys are reused, and a range reads at most 1,000 of them",
-                                "`ratio`: like `capped`, but each client picks every operation at random with these shares"))
+                .append(parameters(
+                        duration(recording, "w3"),
+                        "Concurrent clients: 30 on one connection",
+                        "Workload distribution: 40% PUT, 40% GET, 10% RANGE, 10% DELETE, as shares of the clients",
+                        "`exact`: as published, a range reads the whole prefix, which grows with every put: a faster server has more to read",
+                        "`capped`: keys are reused, and a range reads at most 1,000 of them",
+                        "`ratio`: like `capped`, but each client picks every operation at random with these shares"))
                 .append("**Results:**\n");
         for (String mode : List.of("exact", "capped", "ratio")) {
             String row = "w3-" + mode;
@@ -130,8 +129,8 @@ final class ResultSections {
                 .append(parameters(
                         "Number of watchers: %s; on separate keys or on one shared prefix"
                                 .formatted(String.join(
-                                " / ",
-                                profile.watchers().stream()
+                                        " / ",
+                                        profile.watchers().stream()
                                                 .map("%,d"::formatted)
                                                 .toList())),
                         "Events per watcher: puts cycle through the keys, and a prefix watcher receives all of them; there is one writer, except in the last table",
@@ -139,7 +138,9 @@ final class ResultSections {
                 .append("**Results:**\n");
         for (int watchers : profile.watchers()) {
             out.append(watchTable(
-                    recording, "w4-" + watchers, String.format(Locale.ROOT, "%,d watchers on separate keys", watchers)));
+                    recording,
+                    "w4-" + watchers,
+                    String.format(Locale.ROOT, "%,d watchers on separate keys", watchers)));
             out.append(watchTable(
                     recording,
                     "w4-prefix-" + watchers,
@@ -212,7 +213,10 @@ final class ResultSections {
                                 Figure.line("compact", "mean_us").times(1e-3),
                                 Headline.publishedOf("w6"))
                         .line("Errors", Figure.ERRORS))
-                + analysis(recording, "w6", "The throughput and P99 ratios of `w6` cover its first put phase, not the compaction");
+                + analysis(
+                        recording,
+                        "w6",
+                        "The throughput and P99 ratios of `w6` cover its first put phase, not the compaction");
     }
 
     private static String restart(Recording recording) {
@@ -289,11 +293,14 @@ final class ResultSections {
     private static String analysis(Recording recording, String row, String... more) {
         List<String> lines = new ArrayList<>();
         Optional<Spread> errors = recording.spread(row, Recording.OURS, Figure.ERRORS);
-        errors.ifPresent(e -> lines.add("MetaStore errors in the worst round of `" + row + "`: " + Math.round(e.max())));
+        errors.ifPresent(
+                e -> lines.add("MetaStore errors in the worst round of `" + row + "`: " + Math.round(e.max())));
         recording
                 .ratio(row, Figure.PER_SECOND)
                 .ifPresent(r -> lines.add("Throughput in `" + row + "`, MetaStore / etcd: " + Numbers.text(r)));
-        recording.ratio(row, Figure.P99_MICROS).ifPresent(r -> lines.add("P99 in `" + row + "`, MetaStore / etcd: " + Numbers.text(r)));
+        recording
+                .ratio(row, Figure.P99_MICROS)
+                .ifPresent(r -> lines.add("P99 in `" + row + "`, MetaStore / etcd: " + Numbers.text(r)));
         for (String line : more) {
             if (!line.isEmpty()) {
                 lines.add(line);

@@ -9,10 +9,14 @@ public record Alternation(LoadResult first, LoadResult second) {
 
     /** Returns the ratio of a figure's means, or 0 if the denominator is 0. */
     public static double ratio(List<Alternation> alternations, ToDoubleFunction<LoadResult> figure) {
-        double denominator =
-                alternations.stream().map(Alternation::first).mapToDouble(figure).sum();
-        double numerator =
-                alternations.stream().map(Alternation::second).mapToDouble(figure).sum();
+        double denominator = alternations.stream()
+                .map(Alternation::first)
+                .mapToDouble(figure)
+                .sum();
+        double numerator = alternations.stream()
+                .map(Alternation::second)
+                .mapToDouble(figure)
+                .sum();
         return denominator == 0 ? 0 : numerator / denominator;
     }
 

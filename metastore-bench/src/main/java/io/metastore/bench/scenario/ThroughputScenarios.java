@@ -29,7 +29,8 @@ final class ThroughputScenarios {
         levels("get", Loads::get, CONCURRENT_P99_GOAL, 2.7, 2.7, 2.7, 1.5).forEach(all::add);
         all.add(writing(row("lease-50", 50, (loads, window) -> loads.leases().grantAndRevoke(60, window)))
                 .withGoals(Goal.atLeast(2.5), CONCURRENT_P99_GOAL));
-        levels("sget", Loads::serializableGet, CONCURRENT_P99_GOAL, 2.1, 2.1, 2.1, 1).forEach(all::add);
+        levels("sget", Loads::serializableGet, CONCURRENT_P99_GOAL, 2.1, 2.1, 2.1, 1)
+                .forEach(all::add);
         all.add(row("range-10000", 4, (loads, window) -> loads.range(10_000, window))
                 .withGoals(Goal.atLeast(1.5), null));
         all.add(watch(new WatchPlan(100, 1, 100, 256), 5));

@@ -52,7 +52,8 @@ final class Mixed {
         }
         if (mode != Mode.RATIO && plan.openLoop()) {
             // Idle workers take the next operation, so under load fixed roles would shift the mix to the fast kinds.
-            throw new IllegalArgumentException("a fixed rate needs --mode=ratio: fixed roles would skew the operation mix");
+            throw new IllegalArgumentException(
+                    "a fixed rate needs --mode=ratio: fixed roles would skew the operation mix");
         }
         Phase phase = session.run("W3", plan, new Mixed(session, mode).scripts(plan.workers()));
         List<Row> rows = new ArrayList<>(List.of(Row.ofOperations("all", phase)));

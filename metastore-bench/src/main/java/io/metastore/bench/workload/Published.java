@@ -22,7 +22,8 @@ public record Published(String condition, String unit, double memoryRate, double
             new Published("30 workers, free running", "op/s", 6476, 4921, "about 96 % were GETs from a local map");
     static final Published W4 =
             new Published("100 watches, 1000 events", "events/s", 0, 0, "none: it did not complete within 20 minutes");
-    static final Published W5 = new Published("10 workers x 1000 txns", "txn/s", 0, 0, "none; its pass threshold was 150 txn/s");
+    static final Published W5 =
+            new Published("10 workers x 1000 txns", "txn/s", 0, 0, "none; its pass threshold was 150 txn/s");
     static final Published W6 = new Published(
             "2000 PUT, 2000 overwrites, compact, 500 GET", "op/s", 0, 0, "compaction of 100 revisions 54 ms (RocksDB)");
 

@@ -96,8 +96,7 @@ class ServerProcessTest {
     void failedStartReportsTheServerOutput() throws Exception {
         ServerProgram broken = program("echo 'unknown flag'; exit 2");
 
-        try (ServerProcess server =
-                new ServerProcess(broken, dir.resolve("b"), singleMember(), 1 << 20)) {
+        try (ServerProcess server = new ServerProcess(broken, dir.resolve("b"), singleMember(), 1 << 20)) {
             assertThatThrownBy(server::awaitReady)
                     .hasMessageContaining("did not become ready")
                     .hasMessageContaining("unknown flag");

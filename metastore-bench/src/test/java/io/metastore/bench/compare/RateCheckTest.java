@@ -28,6 +28,7 @@ class RateCheckTest {
 
     @Test
     void failsAfterThreeLowRatios() {
-        assertThat(failure(0.1, 0.2, 0.3)).isEqualTo("the throughput ratios to etcd, [0.1, 0.2, 0.3], are all below 0.5");
+        assertThat(failure(0.1, 0.2, 0.3))
+                .isEqualTo("the throughput ratios to etcd, [0.1, 0.2, 0.3], are all below 0.5");
     }
 }

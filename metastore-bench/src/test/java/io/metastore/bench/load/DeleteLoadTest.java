@@ -36,7 +36,8 @@ class DeleteLoadTest {
                         1,
                         0)) {
             for (String prefix : List.of("a.", "a/", "a0")) {
-                assertThat(keys(target, prefix).fill(5, 1, TIMEOUT).errorTexts()).isEmpty();
+                assertThat(keys(target, prefix).fill(5, 1, TIMEOUT).errorTexts())
+                        .isEmpty();
             }
 
             long before = read(keys(target, "a")).revision;

@@ -286,7 +286,9 @@ final class LogRecovery {
     private static void requireIndex(long actual, long expected, Segment segment, long position) throws IOException {
         if (actual != expected) {
             throw new LogDamagedException(
-                    segment.file, position, String.format(Locale.ROOT, "found index %d, expected %d", actual, expected));
+                    segment.file,
+                    position,
+                    String.format(Locale.ROOT, "found index %d, expected %d", actual, expected));
         }
     }
 

@@ -93,9 +93,7 @@ final class Segment implements AutoCloseable {
             }
             if (header.getLong(8) != id) {
                 throw new LogDamagedException(
-                        file,
-                        8,
-                        String.format(Locale.ROOT, "the header belongs to segment %016x", header.getLong(8)));
+                        file, 8, String.format(Locale.ROOT, "the header belongs to segment %016x", header.getLong(8)));
             }
             long size = header.getLong(24);
             if (actualSize != size) {

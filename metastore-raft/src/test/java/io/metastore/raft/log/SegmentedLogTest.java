@@ -447,7 +447,8 @@ class SegmentedLogTest {
             append(log, 6, 3, 100);
             log.awaitDurable(5, 1);
             CompletableFuture<Void> durableWait = inBackground(() -> log.awaitDurable(6, 2));
-            assertThatThrownBy(() -> durableWait.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+            assertThatThrownBy(() -> durableWait.get(200, TimeUnit.MILLISECONDS))
+                    .isInstanceOf(TimeoutException.class);
 
             log.truncateSuffix(5);
             append(log, 6, 2, 100);

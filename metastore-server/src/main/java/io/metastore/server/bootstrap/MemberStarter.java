@@ -435,9 +435,13 @@ final class MemberStarter {
 
     private RaftConfig raftConfig(DataDirectory data, Bootstrap bootstrap, PeerNetwork peers) {
         Identity identity = bootstrap.identity();
-        List<Long> initialMemberIds = bootstrap.founders().stream().map(Member::id).toList();
+        List<Long> initialMemberIds =
+                bootstrap.founders().stream().map(Member::id).toList();
         return RaftConfig.of(
-                        "cluster-" + Long.toHexString(identity.clusterId()), identity.memberId(), initialMemberIds, data.raft())
+                        "cluster-" + Long.toHexString(identity.clusterId()),
+                        identity.memberId(),
+                        initialMemberIds,
+                        data.raft())
                 .withTimeouts(config.electionTimeout(), config.heartbeatInterval())
                 .withReadTimeout(config.requestTimeout())
                 .withSnapshotEvery(config.snapshotEntries(), RAFT_SNAPSHOT_BYTES)

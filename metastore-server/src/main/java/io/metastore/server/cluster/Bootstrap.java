@@ -105,7 +105,8 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         }
         try {
             InitialCluster cluster = discover(dns, config);
-            Bootstrap configured = forNewCluster(cluster, cluster.peerUrlsByName().getOrDefault(config.name(), List.of()));
+            Bootstrap configured =
+                    forNewCluster(cluster, cluster.peerUrlsByName().getOrDefault(config.name(), List.of()));
             return identity.equals(configured.identity) ? configured : this;
         } catch (ConfigException unknown) {
             LOG.warn("peer addresses are unknown until peers connect reason={}", unknown.getMessage());
@@ -169,7 +170,8 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                 : List.of();
     }
 
-    private static Bootstrap joining(InitialCluster configured, List<URI> mine, PeerDialer dialer) throws StartException {
+    private static Bootstrap joining(InitialCluster configured, List<URI> mine, PeerDialer dialer)
+            throws StartException {
         int expected = configured.peerUrlsByName().size();
         MembersResponse cluster;
         try {

@@ -43,7 +43,10 @@ public final class InboundPartitionDetector {
      * @param transferLeadership starts a leadership transfer without waiting; false if Raft rejects it
      */
     public InboundPartitionDetector(
-            Supplier<Set<Long>> votersIfLeader, LongPredicate isOneWay, LongSupplier nanoTime, BooleanSupplier transferLeadership) {
+            Supplier<Set<Long>> votersIfLeader,
+            LongPredicate isOneWay,
+            LongSupplier nanoTime,
+            BooleanSupplier transferLeadership) {
         this.votersIfLeader = votersIfLeader;
         this.isOneWay = isOneWay;
         this.nanoTime = nanoTime;

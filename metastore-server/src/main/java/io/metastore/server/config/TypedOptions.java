@@ -46,8 +46,8 @@ record TypedOptions(Options options, List<String> problems) {
             if (number >= min && number <= max) {
                 return number;
             }
-            problems.add(String.format(
-                    Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, min, max));
+            problems.add(
+                    String.format(Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, min, max));
         } catch (NumberFormatException notANumber) {
             problems.add("--%s: not an integer: %s".formatted(flag.flagName(), text));
         }

@@ -36,7 +36,8 @@ final class StreamHeartbeat extends ChannelDuplexHandler {
                 && message instanceof HttpResponse
                 && context.channel().isActive()) {
             timer = context.executor()
-                    .scheduleWithFixedDelay(() -> sendHeartbeat(context), INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
+                    .scheduleWithFixedDelay(
+                            () -> sendHeartbeat(context), INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
         }
         context.write(message, promise);
     }

@@ -74,7 +74,10 @@ public final class CorruptionMonitor {
             return CompletableFuture.completedFuture(null);
         }
         return comparison.get().exceptionally(failure -> {
-            LOG.warn("corruption check did not complete what={} reason={}", checkName, String.valueOf(failure.getMessage()));
+            LOG.warn(
+                    "corruption check did not complete what={} reason={}",
+                    checkName,
+                    String.valueOf(failure.getMessage()));
             return null;
         });
     }
@@ -151,7 +154,9 @@ public final class CorruptionMonitor {
                                 .setMemberID(member)
                                 .build()))
                         .exceptionally(failure -> {
-                            LOG.warn("failed to raise alarm type=CORRUPT reason={}", String.valueOf(failure.getMessage()));
+                            LOG.warn(
+                                    "failed to raise alarm type=CORRUPT reason={}",
+                                    String.valueOf(failure.getMessage()));
                             return null;
                         });
             }

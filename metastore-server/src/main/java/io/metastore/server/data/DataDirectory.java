@@ -209,8 +209,7 @@ public final class DataDirectory implements AutoCloseable {
                 lockLog();
             }
         } catch (IOException failure) {
-            throw new StartException(
-                    "cannot use the raft log directory: %s".formatted(reasonOf(failure)), failure);
+            throw new StartException("cannot use the raft log directory: %s".formatted(reasonOf(failure)), failure);
         }
     }
 

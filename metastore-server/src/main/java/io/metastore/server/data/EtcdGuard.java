@@ -58,6 +58,8 @@ final class EtcdGuard {
         Files.move(member.resolve(SNAP), etcdMember.resolve(SNAP));
         DataDirectory.force(etcdMember);
         DataDirectory.force(quarantineDir);
-        LOG.warn("etcd was started on this data directory; its data is not served and was moved aside dir={}", quarantineDir);
+        LOG.warn(
+                "etcd was started on this data directory; its data is not served and was moved aside dir={}",
+                quarantineDir);
     }
 }

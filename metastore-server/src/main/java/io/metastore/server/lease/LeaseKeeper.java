@@ -340,7 +340,9 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     }
 
     private boolean isRevoking() {
-        return revoking != null && !revoking.isDone() && nanoTime.getAsLong() - revokingSinceNanos < REVOKE_TIMEOUT_NANOS;
+        return revoking != null
+                && !revoking.isDone()
+                && nanoTime.getAsLong() - revokingSinceNanos < REVOKE_TIMEOUT_NANOS;
     }
 
     /** Proposes revoking the leases. If the proposal fails, the queue returns them again. */
@@ -350,7 +352,11 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                 .thenCompose(confirmed -> submit.apply(new Command.RevokeExpired(expired, term)))
                 .whenComplete((outcome, failure) -> {
                     if (failure != null || outcome instanceof Outcome.Rejected) {
-                        LOG.warn("failed to revoke expired leases count={} outcome={}", expired.size(), outcome, failure);
+                        LOG.warn(
+                                "failed to revoke expired leases count={} outcome={}",
+                                expired.size(),
+                                outcome,
+                                failure);
                     } else {
                         expirations.add(expired.size());
                         LOG.debug("expired leases revoked count={}", expired.size());

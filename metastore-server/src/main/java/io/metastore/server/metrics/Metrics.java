@@ -136,6 +136,7 @@ public final class Metrics {
     }
 
     MetricSnapshots snapshot() {
-        return changing.refreshAndScrape(() -> registry().getPrometheusRegistry().scrape());
+        return changing.refreshAndScrape(
+                () -> registry().getPrometheusRegistry().scrape());
     }
 }

@@ -125,7 +125,8 @@ public final class Applier implements ReplicatedStateMachine {
             if (proposal != null) {
                 commands = proposal.commands();
                 List<Outcome> outcomes = applyOwn(commands, entry);
-                responses.computeIfAbsent(proposal.origin(), origin -> new ArrayList<>())
+                responses
+                        .computeIfAbsent(proposal.origin(), origin -> new ArrayList<>())
                         .add(() -> proposal.deliver(outcomes));
             } else if (entry.proposal() instanceof ForwardedProposal others) {
                 commands = others.commands();

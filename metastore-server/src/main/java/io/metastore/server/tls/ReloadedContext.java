@@ -40,7 +40,8 @@ final class ReloadedContext {
      *
      * @throws IOException if the files are unusable, with a message for the operator
      */
-    ReloadedContext(@Nullable CertificateFiles certificateFiles, @Nullable Path trustedCa, ContextFactory factory) throws IOException {
+    ReloadedContext(@Nullable CertificateFiles certificateFiles, @Nullable Path trustedCa, ContextFactory factory)
+            throws IOException {
         this.certificate = certificateFiles == null ? null : certificateFiles.certificate();
         this.key = certificateFiles == null ? null : certificateFiles.key();
         this.trustedCa = trustedCa;

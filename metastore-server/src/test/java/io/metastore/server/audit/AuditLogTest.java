@@ -298,12 +298,17 @@ class AuditLogTest {
                                 .build())
                         .end(Status.Code.OK);
             }
-            Eventually.await(TIMEOUT, () -> "lines are written during a long event loop iteration", () -> log.writtenLines() == callCount);
+            Eventually.await(
+                    TIMEOUT,
+                    () -> "lines are written during a long event loop iteration",
+                    () -> log.writtenLines() == callCount);
             while (!tasks.isEmpty()) {
                 tasks.remove().run();
             }
             put(log, "k" + calls);
-            assertThat(tasks).as("the next event loop iteration also schedules a task").hasSize(1);
+            assertThat(tasks)
+                    .as("the next event loop iteration also schedules a task")
+                    .hasSize(1);
             tasks.remove().run();
         }
         assertKeysInOrder(Files.readAllLines(file), calls + 1);
@@ -330,7 +335,9 @@ class AuditLogTest {
                 .toList();
         assertThat(times).hasSize(4);
         assertThat(times.get(1)).isEqualTo(times.get(0));
-        assertThat(times.get(2)).as("timestamp in the next event loop iteration").isNotEqualTo(times.get(0));
+        assertThat(times.get(2))
+                .as("timestamp in the next event loop iteration")
+                .isNotEqualTo(times.get(0));
         assertThat(times.get(3)).isEqualTo(times.get(2));
     }
 

@@ -68,7 +68,9 @@ class DataLossDetectorTest {
 
         clock.set(DataLossDetector.YOUNG.toNanos());
         assertThat(detector.isRemembered(2)).isFalse();
-        assertThat(losses).as("no further report: the member may have valid data by now").hasValue(1);
+        assertThat(losses)
+                .as("no further report: the member may have valid data by now")
+                .hasValue(1);
     }
 
     /** By now the member has data, but not the data that its peers rely on. */

@@ -149,7 +149,8 @@ class MembershipTest {
                 .isEqualTo("3.7.0");
         assertThat(learner.get("/readyz/non_learner"))
                 .startsWith("503 [-]non_learner failed: not supported for learner\n");
-        assertThatThrownBy(() -> transferLeadership(first, learner)).hasMessageContaining(EtcdError.BAD_LEADER_TRANSFEREE.text());
+        assertThatThrownBy(() -> transferLeadership(first, learner))
+                .hasMessageContaining(EtcdError.BAD_LEADER_TRANSFEREE.text());
         Eventually.answer(LocalCluster.BOUND, () -> promote(first, added.getID()));
         Eventually.await(LocalCluster.BOUND, () -> "the promoted member serves reads", () -> learner.has("before"));
         learner.put("by the new voter");
@@ -334,8 +335,10 @@ class MembershipTest {
         Map<Flag, String> originalFlags = Map.of(Flag.INITIAL_CLUSTER, alone, Flag.INITIAL_CLUSTER_STATE, "new");
 
         // The member fails either during startup or just after it.
-        assertThatThrownBy(() ->
-                        cluster.join("m1", originalFlags).server().whenTerminated().get(30, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> cluster.join("m1", originalFlags)
+                        .server()
+                        .whenTerminated()
+                        .get(30, TimeUnit.SECONDS))
                 .cause()
                 .hasMessageContaining("its data is gone");
 

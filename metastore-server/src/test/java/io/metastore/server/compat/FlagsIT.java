@@ -58,7 +58,9 @@ class FlagsIT {
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile())
                 .start();
-        assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("%s exits", command).isTrue();
+        assertThat(process.waitFor(60, TimeUnit.SECONDS))
+                .as("%s exits", command)
+                .isTrue();
         return new ProcessResult(
                 process.exitValue(),
                 Files.readString(out, StandardCharsets.UTF_8),
@@ -92,11 +94,13 @@ class FlagsIT {
 
     @Test
     void everyEtcdFlagExistsWithSameDefault() throws Exception {
-        Map<String, String> etcdDefaults = flagsIn(run(etcd(), List.of("--help")).out());
+        Map<String, String> etcdDefaults =
+                flagsIn(run(etcd(), List.of("--help")).out());
         assertThat(etcdDefaults).hasSizeGreaterThan(100);
         ONLY_IN_HELP.forEach(etcdDefaults::remove);
 
-        assertThat(etcdsFlags().stream().map(Flag::flagName)).containsExactlyInAnyOrderElementsOf(etcdDefaults.keySet());
+        assertThat(etcdsFlags().stream().map(Flag::flagName))
+                .containsExactlyInAnyOrderElementsOf(etcdDefaults.keySet());
         for (Flag flag : etcdsFlags()) {
             if (!DEFAULTS_NOT_IN_HELP.contains(flag)) {
                 assertThat(etcdDefaults.get(flag.flagName()))
@@ -124,7 +128,8 @@ class FlagsIT {
         assertThat(etcdResult.code()).isZero();
         assertThat(here.code()).isZero();
         assertThat(here.out().lines().map(line -> line.replaceAll(":.*", "")))
-                .containsExactlyElementsOf(etcdResult.out()
+                .containsExactlyElementsOf(etcdResult
+                        .out()
                         .lines()
                         .map(line -> line.replaceAll(":.*", ""))
                         .toList());

@@ -355,7 +355,8 @@ class AuditTest {
                 new Metadata());
         call.request(2);
         long startNanos = System.nanoTime();
-        Eventually.await(Duration.ofSeconds(10), () -> "time passes", () -> System.nanoTime() - startNanos > 500_000_000);
+        Eventually.await(
+                Duration.ofSeconds(10), () -> "time passes", () -> System.nanoTime() - startNanos > 500_000_000);
         long requestNanos = System.nanoTime();
         call.sendMessage(get);
         call.halfClose();

@@ -54,7 +54,9 @@ class GrpcServerTest {
             value = Listener.Traffic.class,
             names = {"GRPC_AND_HTTP", "HTTP"})
     void tcpKeepaliveProbesIdleClientsSoon(Listener.Traffic traffic) throws Exception {
-        assumeThat(Epoll.isAvailable()).as("epoll is needed to set the keepalive time").isTrue();
+        assumeThat(Epoll.isAvailable())
+                .as("epoll is needed to set the keepalive time")
+                .isTrue();
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
         GrpcServer.Settings settings = new GrpcServer.Settings(
                 "test-",

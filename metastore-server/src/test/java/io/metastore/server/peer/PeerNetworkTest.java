@@ -366,7 +366,8 @@ class PeerNetworkTest {
         assertThat(reaches(networks.get(1), 11)).isFalse();
 
         networks.get(0).keep(12);
-        Eventually.await(BOUND, () -> "the peer accepts the removed member's calls", () -> reaches(networks.get(1), 11));
+        Eventually.await(
+                BOUND, () -> "the peer accepts the removed member's calls", () -> reaches(networks.get(1), 11));
         assertThat(removalReported).isFalse();
         assertThat(networks.get(1).isRemoved()).isFalse();
 

@@ -151,9 +151,7 @@ class AbuseIT {
         logins();
         assertServesDuring(0, "final baseline", none -> {});
 
-        assertThat(statusAsRoot().getRaftTerm())
-                .as("Raft term")
-                .isEqualTo(term);
+        assertThat(statusAsRoot().getRaftTerm()).as("Raft term").isEqualTo(term);
         assertNoSecretsLeaked();
     }
 
@@ -277,7 +275,8 @@ class AbuseIT {
         String fresh = tokenOfRoot(Instant.now());
         calls(1, Code.OK, () -> putWith(fresh));
         String expired = tokenOfRoot(Instant.now().minus(Duration.ofHours(1)));
-        assertServesDuring(10_000, "expired tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(expired)));
+        assertServesDuring(
+                10_000, "expired tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(expired)));
     }
 
     private String tokenOptions() {
@@ -579,7 +578,8 @@ class AbuseIT {
         ManagedChannel dedicated = member.channel();
         watchChannels.add(dedicated);
         CompletableFuture<WatchResponse> created = new CompletableFuture<>();
-        ClientCall<WatchRequest, WatchResponse> call = dedicated.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        ClientCall<WatchRequest, WatchResponse> call =
+                dedicated.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override

@@ -74,8 +74,10 @@ class CatchesRealBugIT {
                             .setKey(KEY)
                             .setStartRevision(3)
                             .build());
-            Eventually.await(TIMEOUT, () -> "the watch receives the put after the delete", () -> watch.responses().stream()
-                    .anyMatch(response -> response.getEventsList().stream().anyMatch(event -> revisionOf(event) == 4)));
+            Eventually.await(
+                    TIMEOUT, () -> "the watch receives the put after the delete", () -> watch.responses().stream()
+                            .anyMatch(response ->
+                                    response.getEventsList().stream().anyMatch(event -> revisionOf(event) == 4)));
             watch.close();
             channel.shutdownNow();
             return WatchChecker.check(watch.record(4), history());

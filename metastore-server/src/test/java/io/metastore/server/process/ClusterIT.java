@@ -162,7 +162,8 @@ class ClusterIT {
                 .setKey(ByteString.copyFromUtf8("k"))
                 .setSerializable(true)
                 .build();
-        assertThat(kv(lagging).range(serializableRead).getHeader().getRevision()).isEqualTo(committed);
+        assertThat(kv(lagging).range(serializableRead).getHeader().getRevision())
+                .isEqualTo(committed);
     }
 
     @Test
@@ -173,7 +174,8 @@ class ClusterIT {
         writeLargeBacklog(leader);
         Path snapshots = lagging.dataDir().resolve("member/raft/snapshot");
         Path fetched = snapshots.resolveSibling("download");
-        Eventually.Condition downloaded = () -> !Files.exists(snapshots.resolve("temp")) && bytesIn(snapshots) >= 8 << 20;
+        Eventually.Condition downloaded =
+                () -> !Files.exists(snapshots.resolve("temp")) && bytesIn(snapshots) >= 8 << 20;
 
         // On a busy machine, the download may complete before the test sees an intermediate step.
         killWhen(lagging, "the snapshot download has started", () -> downloaded.met() || bytesIn(fetched) > 0);
@@ -209,8 +211,8 @@ class ClusterIT {
         long deadline = System.nanoTime() + SNAPSHOTS_TIMEOUT.toNanos();
         while (leader.snapshotsTaken() < taken + 3) {
             if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError(
-                        "fewer than three snapshots within %s; log tail:%n%s".formatted(SNAPSHOTS_TIMEOUT, leader.logTail()));
+                throw new AssertionError("fewer than three snapshots within %s; log tail:%n%s"
+                        .formatted(SNAPSHOTS_TIMEOUT, leader.logTail()));
             }
             for (int i = 0; i < 2 * SNAPSHOT_COUNT; i++) {
                 put(leader, key, 20);
@@ -328,7 +330,8 @@ class ClusterIT {
                     .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .range(request);
             // Gives the request time to arrive.
-            assertThat(Eventually.holds(Duration.ofMillis(200), pendingRead::isDone)).isFalse();
+            assertThat(Eventually.holds(Duration.ofMillis(200), pendingRead::isDone))
+                    .isFalse();
         } finally {
             paused.resume();
         }

@@ -39,7 +39,8 @@ final class CrashLoop {
 
     private static final Duration MAX_TIME_BEFORE_CRASH = Duration.ofSeconds(3);
     private static final Duration MIN_CALLS_TIMEOUT = Duration.ofMinutes(10);
-    private static final LoadClient.Options OPTIONS = new LoadClient.Options(Duration.ofSeconds(20), Duration.ZERO, false);
+    private static final LoadClient.Options OPTIONS =
+            new LoadClient.Options(Duration.ofSeconds(20), Duration.ZERO, false);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 

@@ -220,7 +220,9 @@ class DamageIT {
 
         String reason = output.lines().reduce((earlier, later) -> later).orElse("");
         System.out.println("refused: " + reason);
-        assertThat(output).containsIgnoringCase("log").containsPattern("(?i)damage|corrupt|missing|shorter|ends at|lost");
+        assertThat(output)
+                .containsIgnoringCase("log")
+                .containsPattern("(?i)damage|corrupt|missing|shorter|ends at|lost");
         restoreIntactMember();
         member.start();
         assertAllKeysPresent();

@@ -141,7 +141,9 @@ class DiskFullIT {
             disk.fill(0);
 
             addPeerUrl(full, channel);
-            assertThat(full.exitsWithin(MEMBER_LIST_DELAY)).as("the member exits").isFalse();
+            assertThat(full.exitsWithin(MEMBER_LIST_DELAY))
+                    .as("the member exits")
+                    .isFalse();
             for (int i = 0; i < ELECTIONS; i++) {
                 makeLeader(cluster.member(i % 3), cluster);
             }

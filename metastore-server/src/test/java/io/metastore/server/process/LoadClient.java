@@ -104,9 +104,7 @@ public final class LoadClient implements Runnable {
                 return;
             }
             LockSupport.parkNanos(
-                    call.response() == null
-                            ? BACKOFF_NANOS
-                            : options.pause().toNanos());
+                    call.response() == null ? BACKOFF_NANOS : options.pause().toNanos());
         }
     }
 

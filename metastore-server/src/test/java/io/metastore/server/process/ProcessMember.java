@@ -152,7 +152,8 @@ public final class ProcessMember implements AutoCloseable {
                     "%s started but should have refused to:%n%s".formatted(program.name(), logFrom(logOffsetAtStart)));
         }
         if (exitCode() == 0) {
-            throw new AssertionError("%s refused with exit code 0:%n%s".formatted(program.name(), logFrom(logOffsetAtStart)));
+            throw new AssertionError(
+                    "%s refused with exit code 0:%n%s".formatted(program.name(), logFrom(logOffsetAtStart)));
         }
         return logFrom(logOffsetAtStart);
     }

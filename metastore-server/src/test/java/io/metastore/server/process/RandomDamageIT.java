@@ -73,7 +73,9 @@ class RandomDamageIT {
             List<Object> expected = writeAndKill(member, random, LEASE + 1);
             FileTrees.copy(data, intact);
             restore(intact, data);
-            assertThat(outcomeOfStart(member, expected)).as("without corruption").isEqualTo(Outcome.HARMLESS);
+            assertThat(outcomeOfStart(member, expected))
+                    .as("without corruption")
+                    .isEqualTo(Outcome.HARMLESS);
             for (int i = 0; i < CASES; i++) {
                 restore(intact, data);
                 FileCorruption corruption = FileCorruption.apply(data, earlier, random);

@@ -102,7 +102,11 @@ class SlowWatcherIT {
         assertThat(slow.events()).as("events that the slow watcher has read").isZero();
         System.out.printf(
                 "slow watcher: %.0f puts/s before, %.0f with it; resident %d MiB before, %d with it, unread %d MiB%n",
-                before.perSecond(), withSlowWatcher.perSecond(), residentBefore >> 20, residentAfter >> 20, withSlowWatcher.bytes() >> 20);
+                before.perSecond(),
+                withSlowWatcher.perSecond(),
+                residentBefore >> 20,
+                residentAfter >> 20,
+                withSlowWatcher.bytes() >> 20);
         assertThat(residentAfter - residentBefore).as("resident memory growth").isLessThan(MAX_GROWTH_BYTES);
 
         slow.read();

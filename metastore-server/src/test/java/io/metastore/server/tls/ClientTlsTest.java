@@ -222,14 +222,17 @@ class ClientTlsTest {
         startMutual(Map.of(Flag.AUDIT_LOG, log.toString()));
         Issued alice = ca.issue("alice");
         assertThat(put(ca, alice)).isEqualTo(Status.Code.OK);
-        Eventually.await(Duration.ofSeconds(20), () -> "an audit line without a user while auth is disabled", () -> Files.readString(log)
-                .contains("\"user\":\"\",\"certificate\":\"alice\",\"remote\":"));
+        Eventually.await(
+                Duration.ofSeconds(20),
+                () -> "an audit line without a user while auth is disabled",
+                () -> Files.readString(log).contains("\"user\":\"\",\"certificate\":\"alice\",\"remote\":"));
 
         enableAuth(List.of("root", "alice"));
         assertThat(put(ca, alice)).isEqualTo(Status.Code.PERMISSION_DENIED);
         Eventually.await(
-                Duration.ofSeconds(20), () -> "an audit line with the certificate's name as the user", () -> Files.readString(log)
-                        .contains("\"user\":\"alice\",\"certificate\":\"alice\",\"remote\":"));
+                Duration.ofSeconds(20),
+                () -> "an audit line with the certificate's name as the user",
+                () -> Files.readString(log).contains("\"user\":\"alice\",\"certificate\":\"alice\",\"remote\":"));
     }
 
     /** The users have no passwords: their certificates identify them. */

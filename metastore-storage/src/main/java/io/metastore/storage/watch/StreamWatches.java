@@ -110,7 +110,13 @@ public final class StreamWatches {
         long id = request.getWatchId() == 0 ? unusedId() : request.getWatchId();
         long startInRequest = request.getStartRevision();
         Watcher watcher = new Watcher(
-                this, id, interest(request, range), startInRequest, current, request.getProgressNotify(), request.getFragment());
+                this,
+                id,
+                interest(request, range),
+                startInRequest,
+                current,
+                request.getProgressNotify(),
+                request.getFragment());
         watchers.put(id, watcher);
         countUnsynced(1);
         queueResponse(WatchReply.created(id, current));

@@ -121,7 +121,9 @@ class AuthReplayTest {
                     case 1 -> new Command.LogIn(pick(USERS), "token");
                     default -> new Command.ChangeAuth(AuthChanges.of(change()));
                 };
-        return plainCommand instanceof Command.LogIn || random.nextInt(4) == 0 ? plainCommand : new Command.Asked(caller, plainCommand);
+        return plainCommand instanceof Command.LogIn || random.nextInt(4) == 0
+                ? plainCommand
+                : new Command.Asked(caller, plainCommand);
     }
 
     private String change() {

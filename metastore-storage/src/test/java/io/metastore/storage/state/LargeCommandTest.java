@@ -73,7 +73,8 @@ class LargeCommandTest {
 
         assertThat(machine.state.store().liveKeys()).isZero();
         if (limit == Long.MAX_VALUE) {
-            var response = (DeleteRangeResponse) Machine.responseOf(outcome.orThrow(), DeleteRangeResponse.newBuilder());
+            var response =
+                    (DeleteRangeResponse) Machine.responseOf(outcome.orThrow(), DeleteRangeResponse.newBuilder());
             assertThat(response.getPrevKvsList().stream().map(kv -> kv.getKey().toStringUtf8()))
                     .hasSize(KEYS)
                     .isSorted();

@@ -188,8 +188,10 @@ final class RandomCommands {
         return switch (random.nextInt(6)) {
             case 0 -> compare.setVersion(random.nextInt(4)).build();
             case 1 ->
-                compare.setCreateRevision(estimatedRevision - random.nextInt(40)).build();
-            case 2 -> compare.setModRevision(estimatedRevision - random.nextInt(40)).build();
+                compare.setCreateRevision(estimatedRevision - random.nextInt(40))
+                        .build();
+            case 2 ->
+                compare.setModRevision(estimatedRevision - random.nextInt(40)).build();
             case 3 -> compare.setValue(value()).build();
             case 4 -> compare.setLease(lease()).build();
             default -> compare.build();

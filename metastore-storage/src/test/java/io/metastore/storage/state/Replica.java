@@ -95,8 +95,8 @@ final class Replica implements AutoCloseable {
                 assertThat(entry.index()).isEqualTo(last + 1);
                 List<Object> entryResponses = new ArrayList<>();
                 entry.commands()
-                        .forEach(command ->
-                                entryResponses.add(responseOf(command, state.apply(command, entry.index(), entry.term()))));
+                        .forEach(command -> entryResponses.add(
+                                responseOf(command, state.apply(command, entry.index(), entry.term()))));
                 remember(responses, entry.index(), entryResponses);
                 last = entry.index();
             }

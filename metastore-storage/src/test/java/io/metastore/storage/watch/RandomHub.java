@@ -287,7 +287,9 @@ final class RandomHub {
                     continue;
                 }
                 long first = response.getEvents(0).getKv().getModRevision();
-                assertThat(first).as("events follow the last reported revision").isGreaterThan(Math.max(bookmark, covered));
+                assertThat(first)
+                        .as("events follow the last reported revision")
+                        .isGreaterThan(Math.max(bookmark, covered));
                 covered = response.getHeader().getRevision();
                 events.addAll(response.getEventsList());
                 assertThat(covered).isGreaterThanOrEqualTo(lastRevision(events));

@@ -71,7 +71,8 @@ class WatchHubTest {
         client.create(key("b").setWatchId(5));
         store.write("put a 1, put b 1");
 
-        assertThat(newResponses()).containsExactly("5 h 1 created", "5 h 1 canceled", "5 h 1 created", "5 h 2: PUT b@2=1");
+        assertThat(newResponses())
+                .containsExactly("5 h 1 created", "5 h 1 canceled", "5 h 1 created", "5 h 2: PUT b@2=1");
     }
 
     @Test
@@ -303,7 +304,8 @@ class WatchHubTest {
         store.writeBatch("put a " + large, "put b " + large, "put c " + large, "put d " + large);
         store.settle();
 
-        assertThat(client.newResponses().stream().map(WatchResponse::getEventsCount)).containsExactly(0, 2, 2);
+        assertThat(client.newResponses().stream().map(WatchResponse::getEventsCount))
+                .containsExactly(0, 2, 2);
     }
 
     @Test
@@ -313,7 +315,8 @@ class WatchHubTest {
         store.writeBatch("put a 1", "put b " + large + ", put c " + large + ", put d " + large, "put e 1");
         store.settle();
 
-        assertThat(client.newResponses().stream().map(WatchResponse::getEventsCount)).containsExactly(0, 1, 3, 1);
+        assertThat(client.newResponses().stream().map(WatchResponse::getEventsCount))
+                .containsExactly(0, 1, 3, 1);
     }
 
     // ---- cancel
@@ -731,7 +734,8 @@ class WatchHubTest {
         guarded.stream().recheck();
         store.write("put a 1, put b 1");
 
-        assertThat(lines(guarded.newResponses())).containsExactly("0 h 1 canceled 'no longer yours'", "1 h 2: PUT b@2=1");
+        assertThat(lines(guarded.newResponses()))
+                .containsExactly("0 h 1 canceled 'no longer yours'", "1 h 2: PUT b@2=1");
         guarded.stream().recheck();
         guarded.stream().cancel(0);
         store.settle();

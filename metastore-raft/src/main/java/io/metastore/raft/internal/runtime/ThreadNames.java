@@ -21,7 +21,8 @@ public final class ThreadNames {
             Thread thread =
                     new Thread(task, String.format(Locale.ROOT, "%s-%s-%d", role, member, number.incrementAndGet()));
             thread.setDaemon(true);
-            thread.setUncaughtExceptionHandler((failedThread, failure) -> fatal.report("thread " + failedThread.getName(), failure));
+            thread.setUncaughtExceptionHandler(
+                    (failedThread, failure) -> fatal.report("thread " + failedThread.getName(), failure));
             return thread;
         };
     }

@@ -67,9 +67,8 @@ public record Vote(long term, String votedFor) {
     }
 
     private static IOException corruptionError(Path file) {
-        return new IOException(
-                "raft meta data is damaged: %s failed its integrity check; this member's vote is unknown"
-                        .formatted(file));
+        return new IOException("raft meta data is damaged: %s failed its integrity check; this member's vote is unknown"
+                .formatted(file));
     }
 
     public void write(Path dir, boolean fsync) throws IOException {

@@ -31,7 +31,8 @@ public final class FollowerReadIndexPolicy {
      */
     public ReadIndexRequest decide(ReadIndexRequest request) {
         PeerId requester = new PeerId();
-        boolean needsNoRound = node.isLeader(false) && requester.parse(request.getServerId()) && isMajorityWith(requester);
+        boolean needsNoRound =
+                node.isLeader(false) && requester.parse(request.getServerId()) && isMajorityWith(requester);
         return request.toBuilder()
                 .setReadOnlyOptions(needsNoRound ? ReadOnlyType.READ_ONLY_LEASE_BASED : ReadOnlyType.READ_ONLY_SAFE)
                 .build();

@@ -35,7 +35,8 @@ public final class MissingReplicatorWatchdog implements Runnable {
      * @param transferLeadership transfers leadership; the new leader contacts all followers
      * @param executor may block on the node lock
      */
-    public MissingReplicatorWatchdog(NodeImpl node, PeerProgress progress, Runnable transferLeadership, Executor executor) {
+    public MissingReplicatorWatchdog(
+            NodeImpl node, PeerProgress progress, Runnable transferLeadership, Executor executor) {
         this.node = node;
         this.progress = progress;
         this.transferLeadership = transferLeadership;

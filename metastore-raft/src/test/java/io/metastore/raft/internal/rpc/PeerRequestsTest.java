@@ -252,7 +252,9 @@ class PeerRequestsTest {
     void grantsAPreVoteBeforeItHasAConfiguration() throws Exception {
         follower.close();
         follower = RaftNode.start(
-                RaftConfig.of(GROUP, FOLLOWER, List.of(), dir).withTransport(network), machine, (description, cause) -> {});
+                RaftConfig.of(GROUP, FOLLOWER, List.of(), dir).withTransport(network),
+                machine,
+                (description, cause) -> {});
 
         assertThat(grantsPreVoteToUnknownCandidate(2, 1)).isTrue();
     }

@@ -145,7 +145,9 @@ class JraftLogStorageTest {
                 .isTrue();
         assertThat(storage.isInUse(OTHER, 3)).isFalse();
         storage.reset(10);
-        assertThat(storage.isInUse(SELF, 10)).as("the snapshot holds the configuration").isFalse();
+        assertThat(storage.isInUse(SELF, 10))
+                .as("the snapshot holds the configuration")
+                .isFalse();
     }
 
     @Test

@@ -169,7 +169,8 @@ class FollowerReadIndexPolicyTest {
                     responseFuture.completeExceptionally(why);
                 }
             });
-            assertThat(RequestVoteResponse.parseFrom(responseFuture.get()).getGranted()).isTrue();
+            assertThat(RequestVoteResponse.parseFrom(responseFuture.get()).getGranted())
+                    .isTrue();
         }
     }
 

@@ -109,7 +109,8 @@ final class History {
             }
         }
         if (points.isEmpty()) {
-            throw new IOException(target.describe() + " is not restorable; " + nearest(target) + otherTimelineHint(target));
+            throw new IOException(
+                    target.describe() + " is not restorable; " + nearest(target) + otherTimelineHint(target));
         }
         points.sort(Comparator.comparingLong(
                         (Target.Point point) -> point.position().index())

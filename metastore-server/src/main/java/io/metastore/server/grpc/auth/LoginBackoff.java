@@ -109,7 +109,9 @@ public final class LoginBackoff {
         synchronized (this) {
             long now = nanoTime.getAsLong();
             Long addressRefillTime = addresses.get(from);
-            if (addressRefillTime != null && now - addressRefillTime < RECENT_NANOS && (isUsedUp(addressRefillTime, now) || isUsedUp(users.get(user), now))) {
+            if (addressRefillTime != null
+                    && now - addressRefillTime < RECENT_NANOS
+                    && (isUsedUp(addressRefillTime, now) || isUsedUp(users.get(user), now))) {
                 return Verdict.TOO_SOON;
             }
             return wrongGuesses.contains(known) ? Verdict.WRONG_AGAIN : Verdict.COMPARE;

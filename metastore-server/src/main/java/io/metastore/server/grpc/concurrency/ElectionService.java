@@ -89,7 +89,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     /** A candidate that campaigns again with another value gets the new value. */
     private static CompletableFuture<Void> revalue(
             LocalClient self, TxnResponse campaignResult, LeaderKey leader, ByteString value) {
-        if (campaignResult.getSucceeded() || existingCandidate(campaignResult).getValue().equals(value)) {
+        if (campaignResult.getSucceeded()
+                || existingCandidate(campaignResult).getValue().equals(value)) {
             return CompletableFuture.completedFuture(null);
         }
         return proclaim(self, leader, leader.getLease(), value)

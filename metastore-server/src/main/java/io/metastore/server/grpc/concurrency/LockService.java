@@ -85,7 +85,8 @@ public final class LockService extends LockGrpc.LockImplBase {
                 : queued.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
     }
 
-    private static CompletableFuture<LockResponse> await(LocalClient self, LockWaiter waiter, ByteString key, long ownRevision) {
+    private static CompletableFuture<LockResponse> await(
+            LocalClient self, LockWaiter waiter, ByteString key, long ownRevision) {
         return waiter.await(ownRevision - 1)
                 .thenCompose(
                         now -> self.range(RangeRequest.newBuilder().setKey(key).build()))

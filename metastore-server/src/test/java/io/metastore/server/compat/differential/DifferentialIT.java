@@ -56,7 +56,8 @@ class DifferentialIT {
 
     @Test
     void keysLeasesWatchesClusterAndMaintenance() {
-        REQUEST_COUNTS.add(compare("keys", Binaries.metastore(), KV_REQUESTS, run -> run.run(KV_REQUESTS, RARE_STEP_INTERVAL, RESTARTS)));
+        REQUEST_COUNTS.add(compare(
+                "keys", Binaries.metastore(), KV_REQUESTS, run -> run.run(KV_REQUESTS, RARE_STEP_INTERVAL, RESTARTS)));
     }
 
     /** Guards against a comparison that is wrong about etcd, or depends on timing. */

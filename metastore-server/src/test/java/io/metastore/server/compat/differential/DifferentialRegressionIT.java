@@ -243,7 +243,8 @@ class DifferentialRegressionIT {
         TxnRequest txn =
                 deleteFromK0AndPut("ignore_value".equals(option) ? put.setIgnoreValue(true) : put.setIgnoreLease(true));
 
-        RpcResult result = Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
+        RpcResult result =
+                Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
 
         System.out.println(option + " of a key deleted in the same txn: " + result);
         assertThat(result.code()).isIn(Status.Code.OK, Status.Code.INVALID_ARGUMENT);

@@ -51,10 +51,14 @@ class DifferentialSelfCheckIT {
             Difference found = catchThrowableOfType(Difference.class, () -> run(first, second));
 
             assertThat(proxy.alteredCount()).as("injected faults").isPositive();
-            assertThat(found).as("difference after %d injected faults", proxy.alteredCount()).isNotNull();
+            assertThat(found)
+                    .as("difference after %d injected faults", proxy.alteredCount())
+                    .isNotNull();
             System.out.printf(
                     "%s: after %d injected faults, %s%n",
-                    fault, proxy.alteredCount(), found.getMessage().lines().findFirst().orElse(""));
+                    fault,
+                    proxy.alteredCount(),
+                    found.getMessage().lines().findFirst().orElse(""));
         }
     }
 

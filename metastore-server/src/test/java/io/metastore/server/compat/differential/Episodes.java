@@ -96,7 +96,8 @@ final class Episodes {
         Eventually.await(
                 EXPIRY_SLACK,
                 () -> "%s expires lease %d with TTL %d s".formatted(side.name(), lease, ttlSeconds),
-                () -> ttlRequest.on(side.channel())
+                () -> ttlRequest
+                                .on(side.channel())
                                 .join()
                                 .message(LeaseTimeToLiveResponse.class)
                                 .getTTL()

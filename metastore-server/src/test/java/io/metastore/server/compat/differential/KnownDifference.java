@@ -269,7 +269,8 @@ enum KnownDifference {
         return masked.build();
     }
 
-    private static Pair normalizeTimeToLive(LeaseTimeToLiveResponse a, LeaseTimeToLiveResponse b, long toleranceSeconds) {
+    private static Pair normalizeTimeToLive(
+            LeaseTimeToLiveResponse a, LeaseTimeToLiveResponse b, long toleranceSeconds) {
         boolean close = Math.abs(a.getTTL() - b.getTTL()) <= toleranceSeconds
                 && a.getTTL() >= 0
                 && b.getTTL() >= 0

@@ -169,9 +169,7 @@ final class KvGenerator {
 
     private void bounds(RangeRequest.Builder request, InferredState state) {
         for (int i = 1 + random.nextInt(2); i > 0; i--) {
-            long bound = random.nextInt(10) == 0
-                    ? -1
-                    : between(Math.max(1, state.revision() - 300), state.revision());
+            long bound = random.nextInt(10) == 0 ? -1 : between(Math.max(1, state.revision() - 300), state.revision());
             switch (random.nextInt(4)) {
                 case 0 -> request.setMinModRevision(bound);
                 case 1 -> request.setMaxModRevision(bound);

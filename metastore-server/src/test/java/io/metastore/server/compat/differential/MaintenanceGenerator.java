@@ -97,7 +97,9 @@ final class MaintenanceGenerator {
             default ->
                 Rpc.of(
                         MaintenanceGrpc.getMoveLeaderMethod(),
-                        MoveLeaderRequest.newBuilder().setTargetID(unknownMemberId).build());
+                        MoveLeaderRequest.newBuilder()
+                                .setTargetID(unknownMemberId)
+                                .build());
         };
     }
 

@@ -110,7 +110,10 @@ final class Recording {
         check(!response.getFragment() || request.getFragment(), "no fragments unless requested", response);
         if (settled) {
             check(first == last, "a live response holds one revision", response);
-            check(response.getHeader().getRevision() == last, "a live response's header has the revision of its events", response);
+            check(
+                    response.getHeader().getRevision() == last,
+                    "a live response's header has the revision of its events",
+                    response);
         }
         lastRevision = last;
         insideFragments = response.getFragment();

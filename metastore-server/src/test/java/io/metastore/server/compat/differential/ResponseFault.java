@@ -89,7 +89,11 @@ final class ResponseFault {
                 of("last key missing", RangeResponse.class, range -> range.getKvsCount() > 0, range -> range.toBuilder()
                         .removeKvs(range.getKvsCount() - 1)
                         .build()),
-                of("first and last key swapped", RangeResponse.class, range -> range.getKvsCount() > 1, ResponseFault::swapped),
+                of(
+                        "first and last key swapped",
+                        RangeResponse.class,
+                        range -> range.getKvsCount() > 1,
+                        ResponseFault::swapped),
                 kv("value changed", kv -> kv.toBuilder()
                         .setValue(kv.getValue().concat(ByteString.copyFromUtf8("!")))
                         .build()),
@@ -111,10 +115,15 @@ final class ResponseFault {
                 of("cluster id changed", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
                         .setHeader(range.getHeader().toBuilder().setClusterId(5))
                         .build()),
-                of("stream chunk without keys", RangeStreamResponse.class, ResponseFault::any, chunk -> chunk.toBuilder()
-                        .setRangeResponse(
-                                chunk.getRangeResponse().toBuilder().clearKvs().setMore(true))
-                        .build()),
+                of(
+                        "stream chunk without keys",
+                        RangeStreamResponse.class,
+                        ResponseFault::any,
+                        chunk -> chunk.toBuilder()
+                                .setRangeResponse(chunk.getRangeResponse().toBuilder()
+                                        .clearKvs()
+                                        .setMore(true))
+                                .build()),
                 of("prev_kv missing", PutResponse.class, PutResponse::hasPrevKv, put -> put.toBuilder()
                         .clearPrevKv()
                         .build()),

@@ -318,8 +318,10 @@ final class StreamPair {
         await(second, secondSide, what, condition);
     }
 
-    private static void await(WatchRecorder recorder, Side side, String what, Function<WatchRecorder, Boolean> condition) {
-        if (!recorder.await(BOUND, () -> condition.apply(recorder) || recorder.end() != null) || recorder.end() != null) {
+    private static void await(
+            WatchRecorder recorder, Side side, String what, Function<WatchRecorder, Boolean> condition) {
+        if (!recorder.await(BOUND, () -> condition.apply(recorder) || recorder.end() != null)
+                || recorder.end() != null) {
             throw new Difference("%s sent no %s; its stream %s"
                     .formatted(side.name(), what, recorder.end() == null ? "is open" : "ended with " + recorder.end()));
         }

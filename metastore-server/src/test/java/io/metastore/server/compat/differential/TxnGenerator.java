@@ -180,9 +180,7 @@ final class TxnGenerator {
         }
         RequestOp inner = depth == 0
                 ? put(keys.key())
-                : RequestOp.newBuilder()
-                        .setRequestTxn(chain(state, depth - 1))
-                        .build();
+                : RequestOp.newBuilder().setRequestTxn(chain(state, depth - 1)).build();
         return (random.nextInt(4) == 0 ? txn.addFailure(inner) : txn.addSuccess(inner)).build();
     }
 

@@ -99,7 +99,9 @@ class TlsIT {
 
     private static void assertSameResponses(ProcessMember etcd, ProcessMember metastore, String when) throws Exception {
         for (String request : REQUESTS) {
-            assertThat(responseTo(metastore, request)).as("%s, %s", request, when).isEqualTo(responseTo(etcd, request));
+            assertThat(responseTo(metastore, request))
+                    .as("%s, %s", request, when)
+                    .isEqualTo(responseTo(etcd, request));
         }
     }
 

@@ -40,7 +40,8 @@ final class GatewayPair implements AutoCloseable {
         ResponsePair responses;
         // Use a new connection: etcd silently closes some connections and terminates some bodies twice.
         try (RawHttp http = new RawHttp(etcd)) {
-            responses = new ResponsePair(exchange(http, request, ResponsePair::etcds), exchange(ours, request, ResponsePair::ours));
+            responses = new ResponsePair(
+                    exchange(http, request, ResponsePair::etcds), exchange(ours, request, ResponsePair::ours));
         } catch (IOException failure) {
             throw new IOException(request.toString(), failure);
         }

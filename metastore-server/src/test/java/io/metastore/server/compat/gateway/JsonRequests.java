@@ -220,7 +220,9 @@ final class JsonRequests {
                         "/v3/maintenance/alarm",
                         object(maybe("action", pick("\"GET\"", "0")), maybe("memberID", "\"0\"")));
             case 3 -> Request.post("/v3/maintenance/" + pick("defragment", "hash"), "{}");
-            case 4 -> Request.post("/v3/maintenance/transfer-leadership", object(field("targetID", number(unknownMemberId()))));
+            case 4 ->
+                Request.post(
+                        "/v3/maintenance/transfer-leadership", object(field("targetID", number(unknownMemberId()))));
             case 5 ->
                 Request.post(
                         "/v3/maintenance/downgrade",

@@ -119,7 +119,10 @@ class ElectionServiceTest {
 
         waiting(candidate("e", 0xa2, "2")).cancel(true);
 
-        Eventually.await(BOUND, () -> "the candidate's key is deleted", () -> range("e/a2").getKvsCount() == 0);
+        Eventually.await(
+                BOUND,
+                () -> "the candidate's key is deleted",
+                () -> range("e/a2").getKvsCount() == 0);
     }
 
     /** The candidate would lead without knowing it, and block all others for as long as its lease lives. */

@@ -197,7 +197,9 @@ class ReadCallsTest {
         readers.remove().run();
 
         assertThat(before.closeStatuses).containsExactly(Status.OK);
-        assertThat(ranged.closeStatuses).extracting(Status::getDescription).containsExactly(EtcdError.AUTH_OLD_REVISION.text());
+        assertThat(ranged.closeStatuses)
+                .extracting(Status::getDescription)
+                .containsExactly(EtcdError.AUTH_OLD_REVISION.text());
         assertThat(compared.closeStatuses)
                 .extracting(Status::getDescription)
                 .containsExactly(EtcdError.AUTH_OLD_REVISION.text());

@@ -107,7 +107,9 @@ class UnaryCallsTest {
         var next = sendRequest(third);
 
         assertThat(first.closeStatuses).containsExactly(Status.OK);
-        assertThat(second.closeStatuses).extracting(Status::getDescription).containsExactly(EtcdError.TOO_MANY_REQUESTS.text());
+        assertThat(second.closeStatuses)
+                .extracting(Status::getDescription)
+                .containsExactly(EtcdError.TOO_MANY_REQUESTS.text());
         assertThat(third.closeStatuses).containsExactly(Status.OK);
         next.onComplete();
     }

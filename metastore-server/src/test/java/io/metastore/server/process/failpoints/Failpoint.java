@@ -1,21 +1,21 @@
 package io.metastore.server.process.failpoints;
 
+import static io.metastore.server.process.failpoints.CodeLocation.after;
+import static io.metastore.server.process.failpoints.CodeLocation.before;
+import static io.metastore.server.process.failpoints.CodeLocation.entry;
+import static io.metastore.server.process.failpoints.CodeLocation.exit;
 import static io.metastore.server.process.failpoints.Trigger.ADDS_MEMBER;
+import static io.metastore.server.process.failpoints.Trigger.BECOMES_LEADER;
 import static io.metastore.server.process.failpoints.Trigger.DEFRAGMENTS;
 import static io.metastore.server.process.failpoints.Trigger.GETS_SNAPSHOT;
-import static io.metastore.server.process.failpoints.Trigger.TRANSFERS_LEADERSHIP;
 import static io.metastore.server.process.failpoints.Trigger.JOINS;
 import static io.metastore.server.process.failpoints.Trigger.LEADS;
 import static io.metastore.server.process.failpoints.Trigger.RESTARTS;
 import static io.metastore.server.process.failpoints.Trigger.SENDS_BACKUP;
 import static io.metastore.server.process.failpoints.Trigger.SENDS_SNAPSHOT;
 import static io.metastore.server.process.failpoints.Trigger.SERVES;
-import static io.metastore.server.process.failpoints.Trigger.BECOMES_LEADER;
+import static io.metastore.server.process.failpoints.Trigger.TRANSFERS_LEADERSHIP;
 import static io.metastore.server.process.failpoints.Trigger.WAS_DEPOSED;
-import static io.metastore.server.process.failpoints.CodeLocation.after;
-import static io.metastore.server.process.failpoints.CodeLocation.before;
-import static io.metastore.server.process.failpoints.CodeLocation.entry;
-import static io.metastore.server.process.failpoints.CodeLocation.exit;
 
 import io.metastore.server.process.weaving.WovenJar;
 import java.io.IOException;

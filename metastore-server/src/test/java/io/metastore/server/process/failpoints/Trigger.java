@@ -26,7 +26,8 @@ public enum Trigger {
     boolean occursWithoutPeers() {
         return switch (this) {
             case SERVES, LEADS, RESTARTS, SENDS_BACKUP, DEFRAGMENTS -> true;
-            case JOINS, GETS_SNAPSHOT, SENDS_SNAPSHOT, BECOMES_LEADER, TRANSFERS_LEADERSHIP, WAS_DEPOSED, ADDS_MEMBER -> false;
+            case JOINS, GETS_SNAPSHOT, SENDS_SNAPSHOT, BECOMES_LEADER, TRANSFERS_LEADERSHIP, WAS_DEPOSED, ADDS_MEMBER ->
+                false;
         };
     }
 }

@@ -111,8 +111,8 @@ final class ClusterLoad implements AutoCloseable {
             if (numberAtMember % CLIENTS_PER_GROUP == 0) {
                 run("keys", i, new Workload(random.nextLong(), i)::next, call -> {});
             } else {
-                RegisterWorkload.Generation generation =
-                        generations.computeIfAbsent(numberAtMember / CLIENTS_PER_GROUP, RegisterWorkload.Generation::new);
+                RegisterWorkload.Generation generation = generations.computeIfAbsent(
+                        numberAtMember / CLIENTS_PER_GROUP, RegisterWorkload.Generation::new);
                 run("registers", i, new RegisterWorkload(random.nextLong(), i, generation)::next, call -> {});
             }
         }
@@ -251,7 +251,8 @@ final class ClusterLoad implements AutoCloseable {
         all.put("compactions", transactions);
         Map<String, List<Call>> calls = new LinkedHashMap<>();
         all.forEach((workload, group) -> calls.put(
-                workload, group.stream().flatMap(client -> client.calls().stream()).toList()));
+                workload,
+                group.stream().flatMap(client -> client.calls().stream()).toList()));
         return calls;
     }
 

@@ -79,7 +79,8 @@ final class DiskFaults {
         }
         context.sustain(step, Set.of(victim));
         if (!member.isAlive()) {
-            FaultContext.require(completely, step, "the member exited although the disk had free space: " + member.logTail());
+            FaultContext.require(
+                    completely, step, "the member exited although the disk had free space: " + member.logTail());
             effect += ", " + awaitFatal(context, step, victim, ENOSPC);
             disk.freeSpace();
             member.launch();
@@ -117,7 +118,8 @@ final class DiskFaults {
     private void awaitWritesRejected(FaultStep step, int member) {
         Eventually.await(FaultContext.EFFECT_TIMEOUT, () -> step + ": writes are rejected by member " + member, () -> {
             context.load().reconnect();
-            return context.load().refusesWrites(member) || !context.member(member).isAlive();
+            return context.load().refusesWrites(member)
+                    || !context.member(member).isAlive();
         });
         boolean reads = Eventually.holds(
                 FaultContext.EFFECT_TIMEOUT,

@@ -16,8 +16,8 @@ import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.failpoints.Failpoint;
-import io.metastore.server.process.failpoints.Trigger;
 import io.metastore.server.process.failpoints.Trap;
+import io.metastore.server.process.failpoints.Trigger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,8 @@ final class FailpointFaults {
     private final OfflineCorruptionFaults offlineCorruption;
     private final List<Trap> traps;
 
-    FailpointFaults(FaultContext context, PeerNetwork network, OfflineCorruptionFaults offlineCorruption, List<Trap> traps) {
+    FailpointFaults(
+            FaultContext context, PeerNetwork network, OfflineCorruptionFaults offlineCorruption, List<Trap> traps) {
         this.context = context;
         this.network = network;
         this.offlineCorruption = offlineCorruption;

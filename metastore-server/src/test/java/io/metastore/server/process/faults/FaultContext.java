@@ -133,7 +133,8 @@ final class FaultContext {
         if (!Eventually.holds(SERVING_TIMEOUT, () -> serving.get().size() > before.size() / 2)) {
             violated(
                     Rule.MAJORITY_SERVES,
-                    "%s: within %s writes were acknowledged at %s only".formatted(step, SERVING_TIMEOUT, serving.get()));
+                    "%s: within %s writes were acknowledged at %s only"
+                            .formatted(step, SERVING_TIMEOUT, serving.get()));
         }
         return serving.get();
     }
@@ -166,7 +167,8 @@ final class FaultContext {
             if (load.acknowledgedWrites(member) <= before.get(member)) {
                 violated(
                         rule,
-                        "%s: no write at member %d was acknowledged within %s".formatted(step, member, SERVING_TIMEOUT));
+                        "%s: no write at member %d was acknowledged within %s"
+                                .formatted(step, member, SERVING_TIMEOUT));
             }
         }
     }

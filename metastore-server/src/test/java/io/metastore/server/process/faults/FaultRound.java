@@ -67,7 +67,8 @@ final class FaultRound {
      * @param eased whether clients slow down between faults; see {@link Pace}
      * @param recoveryTimeout the time allowed after the last fault for members to converge and leases to expire
      */
-    record Plan(int members, long seed, List<FaultStep> schedule, boolean leases, boolean eased, Duration recoveryTimeout) {
+    record Plan(
+            int members, long seed, List<FaultStep> schedule, boolean leases, boolean eased, Duration recoveryTimeout) {
 
         Plan {
             schedule = List.copyOf(schedule);
@@ -164,8 +165,8 @@ final class FaultRound {
     /** Returns the history of all changes. */
     private EventLog check(ClusterLoad load) {
         SharedTimeout recoveryTimeout = new SharedTimeout(plan.recoveryTimeout());
-        Convergence convergence =
-                new Convergence(serving.stream().map(load::channel).toList(), plan.members() + LEARNERS, recoveryTimeout);
+        Convergence convergence = new Convergence(
+                serving.stream().map(load::channel).toList(), plan.members() + LEARNERS, recoveryTimeout);
         convergence.awaitLeaseExpiry();
         long revision = convergence.awaitHashes();
         convergence.awaitMemberLists();
@@ -196,7 +197,8 @@ final class FaultRound {
 
         Map<String, List<Call>> callsByWorkload = load.calls();
         callsByWorkload.forEach(report::addCalls);
-        List<Call> calls = callsByWorkload.values().stream().flatMap(List::stream).toList();
+        List<Call> calls =
+                callsByWorkload.values().stream().flatMap(List::stream).toList();
         List<LeaseUse> leases = load.leases();
         Set<Long> expiring = leases.stream().map(LeaseUse::id).collect(Collectors.toSet());
         report.addViolations(RevisionChecker.check(calls, log, expiring));
@@ -244,7 +246,8 @@ final class FaultRound {
         try {
             return new StateComparison(member, channel, log).compare(Workload.leases());
         } catch (StatusRuntimeException noResponse) {
-            return List.of(new Violation(Rule.SERVES_AFTER_HEALING, member + " did not return its state: " + noResponse));
+            return List.of(
+                    new Violation(Rule.SERVES_AFTER_HEALING, member + " did not return its state: " + noResponse));
         }
     }
 

@@ -62,7 +62,8 @@ class HarnessIT {
                 ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3)) {
             cluster.members().forEach(network::proxyOf); // unused: no member advertises its proxy
             try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false, new Pace(false))) {
-                Nemesis nemesis = new Nemesis(new FaultContext(cluster, load), network, machines, Binaries.etcd(), directory);
+                Nemesis nemesis =
+                        new Nemesis(new FaultContext(cluster, load), network, machines, Binaries.etcd(), directory);
 
                 assertThatThrownBy(() -> nemesis.run(step)).hasMessageContaining("blocks traffic");
             }

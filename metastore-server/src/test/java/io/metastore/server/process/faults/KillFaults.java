@@ -49,7 +49,8 @@ final class KillFaults {
     String killAndVerify(FaultStep step, Set<Integer> victims) {
         context.kill(victims);
         killed += victims.size();
-        victims.forEach(member -> FaultContext.require(!load.responds(member, true), step, "the killed member still responds"));
+        victims.forEach(
+                member -> FaultContext.require(!load.responds(member, true), step, "the killed member still responds"));
         return "exit codes "
                 + victims.stream().map(i -> context.member(i).exitCode()).toList();
     }
@@ -59,7 +60,9 @@ final class KillFaults {
         String effect;
         try {
             Eventually.await(
-                    FaultContext.EFFECT_TIMEOUT, () -> "the process is stopped", () -> stateOf(context.member(victim)) == 'T');
+                    FaultContext.EFFECT_TIMEOUT,
+                    () -> "the process is stopped",
+                    () -> stateOf(context.member(victim)) == 'T');
             FaultContext.require(!load.responds(victim, true), step, "the paused member still responds");
             effect = "process state T, no response";
             if (victim == leader) {

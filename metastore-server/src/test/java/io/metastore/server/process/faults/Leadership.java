@@ -44,7 +44,10 @@ final class Leadership {
 
     /** Returns one of these members that reports itself as leader. */
     OptionalInt among(Collection<Integer> members) {
-        return members.stream().mapToInt(Integer::intValue).filter(this::isLeader).findFirst();
+        return members.stream()
+                .mapToInt(Integer::intValue)
+                .filter(this::isLeader)
+                .findFirst();
     }
 
     private boolean isLeader(int member) {

@@ -42,7 +42,9 @@ final class NetworkFaults {
         if (!load.responds(victim, false)) {
             return ", no linearizable read of member %d".formatted(victim);
         }
-        context.violated(Rule.MINORITY_DOES_NOT_SERVE, "%s: member %d served a linearizable read while isolated".formatted(step, victim));
+        context.violated(
+                Rule.MINORITY_DOES_NOT_SERVE,
+                "%s: member %d served a linearizable read while isolated".formatted(step, victim));
         return ", but member %d served a linearizable read while isolated".formatted(victim);
     }
 
@@ -56,13 +58,15 @@ final class NetworkFaults {
 
     /** Cuts the links so that several overlapping majorities remain. One of them must keep serving. */
     String overlap(FaultStep step, Collection<Link> links) {
-        return awaitRecovery(step, whileCut(step, links, () -> ", writes at members " + context.sustainWithAnyMajority(step)));
+        return awaitRecovery(
+                step, whileCut(step, links, () -> ", writes at members " + context.sustainWithAnyMajority(step)));
     }
 
     String blockInbound(FaultStep step, int leader) {
         PeerProxy inbound = network.proxy(leader);
         inbound.shut();
-        Eventually.await(FaultContext.EFFECT_TIMEOUT, () -> step + " refuses a connection", () -> inbound.refused() > 0);
+        Eventually.await(
+                FaultContext.EFFECT_TIMEOUT, () -> step + " refuses a connection", () -> inbound.refused() > 0);
         String other = context.awaitOtherLeader(step, leader);
         context.sustain(step, Set.of(leader));
         String effect = "%d connections refused, %s".formatted(inbound.refused(), other);

@@ -75,7 +75,8 @@ final class OfflineCorruptionFaults {
     }
 
     /** @param isRepaired whether the member's output shows that the corrupt data no longer exists */
-    private String checkDetectionAndReplace(FaultStep step, int victim, String errorPattern, Predicate<String> isRepaired) {
+    private String checkDetectionAndReplace(
+            FaultStep step, int victim, String errorPattern, Predicate<String> isRepaired) {
         ProcessMember member = context.member(victim);
         member.launch();
         Eventually.await(

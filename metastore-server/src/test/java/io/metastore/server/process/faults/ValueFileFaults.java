@@ -68,7 +68,8 @@ final class ValueFileFaults {
         flips.apply();
 
         int correct = readBack(step, member, BLOBS);
-        if (!member.exitsWithin(FaultContext.EFFECT_TIMEOUT) || !member.logOfThisStart().contains("the state is damaged")) {
+        if (!member.exitsWithin(FaultContext.EFFECT_TIMEOUT)
+                || !member.logOfThisStart().contains("the state is damaged")) {
             context.violated(Rule.CORRUPTION_IS_REPORTED, "%s: %s:%n%s".formatted(step, flips, member.logTail()));
         }
         return "%s, %d correct values before the first error".formatted(flips, correct);
@@ -169,6 +170,7 @@ final class ValueFileFaults {
     }
 
     private static KVGrpc.KVBlockingStub kv(ManagedChannel channel) {
-        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(FaultContext.WORK_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return KVGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(FaultContext.WORK_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 }

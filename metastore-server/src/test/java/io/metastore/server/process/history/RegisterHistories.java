@@ -60,8 +60,8 @@ public record RegisterHistories(int searched, int undecided, int calls, List<Vio
         Set<String> appliedIds = appliedIds(log);
         Map<ByteString, List<Call>> byKey = new HashMap<>();
         for (Call call : calls) {
-            boolean counts =
-                    call.outcome() == Outcome.OK || (call.outcome() == Outcome.UNKNOWN && appliedIds.contains(call.id()));
+            boolean counts = call.outcome() == Outcome.OK
+                    || (call.outcome() == Outcome.UNKNOWN && appliedIds.contains(call.id()));
             if (counts && !call.isSerializable()) {
                 keyOf(call.request(), prefix).ifPresent(key -> byKey.computeIfAbsent(key, any -> new ArrayList<>())
                         .add(call));

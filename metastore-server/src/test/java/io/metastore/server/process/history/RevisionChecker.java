@@ -115,7 +115,9 @@ public final class RevisionChecker {
         }
         Long before = revisionOf.putIfAbsent(call.id(), revision);
         if (before != null) {
-            report(Rule.APPLIED_AT_MOST_ONCE, "%s was applied at revisions %d and %d".formatted(owner, before, revision));
+            report(
+                    Rule.APPLIED_AT_MOST_ONCE,
+                    "%s was applied at revisions %d and %d".formatted(owner, before, revision));
         }
         if (call.outcome() == Outcome.FAILED) {
             report(Rule.REFUSED_HAS_NO_EFFECT, "%s was rejected but applied at revision %d".formatted(owner, revision));

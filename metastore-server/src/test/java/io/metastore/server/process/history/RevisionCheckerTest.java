@@ -230,7 +230,9 @@ class RevisionCheckerTest {
                         .map(call -> {
                             long revision = RevisionChecker.revisionOf(call.response());
                             return replaced(
-                                    history, call, call.with(withHeaderRevision(readAt(history, call, revision - 1), revision)));
+                                    history,
+                                    call,
+                                    call.with(withHeaderRevision(readAt(history, call, revision - 1), revision)));
                         });
             }
         };

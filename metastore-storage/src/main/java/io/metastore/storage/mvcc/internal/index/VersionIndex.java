@@ -94,8 +94,9 @@ public final class VersionIndex {
         KeySearch forward = new KeySearch(history, key, revision + 1);
         RecordHeader change = later;
         for (int steps = 1; change.supersededMain() > revision; steps++) {
-            RecordHeader first =
-                    steps >= STEPS_BEFORE_FORWARD_SEARCH && Integer.bitCount(steps) == 1 ? forward.next(RECORDS_PER_STEP * steps) : null;
+            RecordHeader first = steps >= STEPS_BEFORE_FORWARD_SEARCH && Integer.bitCount(steps) == 1
+                    ? forward.next(RECORDS_PER_STEP * steps)
+                    : null;
             Revision next = first == null ? change.superseded() : first.revision();
             KeyVersion version =
                     next.compareTo(change.revision()) < 0 ? history.read(key, next.main(), next.sub()) : null;

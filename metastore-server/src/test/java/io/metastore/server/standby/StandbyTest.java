@@ -29,6 +29,7 @@ import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Flag;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
+import io.metastore.server.process.FreePorts;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
@@ -168,19 +169,21 @@ class StandbyTest {
     void servesNothingBeforeTheSeedAndKeepsItsDataWhenTheSourceIsLost() throws Exception {
         source.close();
         standby.start();
-        assertThatThrownBy(() -> direct().range(RangeRequest.newBuilder()
-                        .setKey(Client.bytes("a"))
-                        .setSerializable(true)
-                        .build()))
+        assertThatThrownBy(() -> direct(0)
+                        .range(RangeRequest.newBuilder()
+                                .setKey(Client.bytes("a"))
+                                .setSerializable(true)
+                                .build()))
                 .hasMessageContaining(EtcdError.STANDBY_NOT_SEEDED.text());
         assertThat(httpStatus("/readyz")).isEqualTo(503);
         assertThat(httpStatus("/livez")).isEqualTo(200);
         source.start();
         ours.awaitVerified(2);
         source.kill(0);
-        assertThatThrownBy(() -> direct().range(RangeRequest.newBuilder()
-                        .setKey(Client.bytes("a"))
-                        .build()))
+        assertThatThrownBy(() -> direct(0)
+                        .range(RangeRequest.newBuilder()
+                                .setKey(Client.bytes("a"))
+                                .build()))
                 .hasMessageContaining(EtcdError.STANDBY_BEHIND.text());
         assertThat(httpStatus("/readyz")).isEqualTo(200);
 
@@ -374,6 +377,42 @@ class StandbyTest {
     }
 
     @Test
+    void followerWithoutTheStandbyFlagsDoesNotDisableAuth() throws Exception {
+        standby.addMember();
+        standby.addMember();
+        standby.flags.remove(Flag.STANDBY_USER);
+        standby.flags.remove(Flag.STANDBY_PASSWORD_FILE);
+        follow();
+        standby.close();
+        theirs.enableAuth();
+        standby.start();
+        awaitAuthEnabled();
+
+        int follower = standby.leader() == 2 ? 1 : 2;
+        standby.kill(follower);
+        standby.flags.remove(Flag.STANDBY_OF);
+        standby.start();
+
+        // A member that disables auth has applied that change when its start completes.
+        awaitAuthEnabled(follower);
+    }
+
+    @Test
+    void anUntrustedSourceMemberCountsAsRunningBesideAnUnreachableOne() {
+        follow();
+        standby.close();
+        source.close();
+        String selfSigned = source.urls().get(0).replace("http:", "https:");
+        source.flags.putAll(Map.of(
+                Flag.AUTO_TLS, "true", Flag.LISTEN_CLIENT_URLS, selfSigned, Flag.ADVERTISE_CLIENT_URLS, selfSigned));
+        source.start();
+        standby.flags.put(Flag.STANDBY_OF, selfSigned + ",https://127.0.0.1:" + FreePorts.next());
+        standby.start();
+
+        assertPromotionFails("--force", "the source may be running");
+    }
+
+    @Test
     void copiesAuthChangesBeforeTheBacklog() throws Exception {
         follow();
         standby.close();
@@ -395,12 +434,17 @@ class StandbyTest {
     }
 
     private void awaitAuthEnabled() throws Exception {
+        awaitAuthEnabled(0);
+    }
+
+    private void awaitAuthEnabled(int member) throws Exception {
         RangeRequest read = RangeRequest.newBuilder()
                 .setKey(Client.bytes("a"))
                 .setSerializable(true)
                 .build();
-        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> direct().range(read))
-                .hasMessageContaining(EtcdError.USER_EMPTY.text()));
+        Eventually.answer(
+                Client.BOUND, () -> assertThatThrownBy(() -> direct(member).range(read))
+                        .hasMessageContaining(EtcdError.USER_EMPTY.text()));
     }
 
     private int restore(Path backup, long revision) {
@@ -427,8 +471,8 @@ class StandbyTest {
     }
 
     /** A stub that does not retry. */
-    private KVGrpc.KVBlockingStub direct() {
-        return KVGrpc.newBlockingStub(new MemberControl(standby.server(0)).directChannel());
+    private KVGrpc.KVBlockingStub direct(int member) {
+        return KVGrpc.newBlockingStub(new MemberControl(standby.server(member)).directChannel());
     }
 
     private int httpStatus(String path) throws Exception {
@@ -443,7 +487,7 @@ class StandbyTest {
     private BlockingQueue<WatchResponse> watch() throws InterruptedException {
         BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
         ClientCall<WatchRequest, WatchResponse> call =
-                direct().getChannel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+                direct(0).getChannel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override

@@ -75,12 +75,12 @@ public record Profile(
 
     public static final Profile STANDARD = new Profile(
             "standard",
+            5,
             3,
             3,
-            2,
             1,
             0,
-            20,
+            30,
             30,
             20,
             1.5,

@@ -26,7 +26,7 @@ import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.lease.RaftLeader;
 import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
-import io.metastore.server.memory.MemoryBudget;
+import io.metastore.server.memory.MemberHeap;
 import io.metastore.server.memory.PeerHeapFile;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.binder.PeerMetrics;
@@ -73,9 +73,9 @@ record BackgroundServices(
         ClusterLimits limits = new ClusterLimits(
                 state,
                 replica.memberId(),
-                MemoryBudget.of(config).heapBytes(),
+                MemberHeap.of(config),
                 new PeerHeapFile(config.dataDir().resolve("member").resolve("peer-heaps"), threads.admin()),
-                peer -> PeerStatus.request(peers, peer).thenApply(report -> report.map(PeerStatus.Report::heapBytes)));
+                peer -> PeerStatus.request(peers, peer).thenApply(report -> report.map(PeerStatus.Report::heap)));
         LeaseKeeper keeper = closer.register(new LeaseKeeper(
                 expiry,
                 state.leases(),

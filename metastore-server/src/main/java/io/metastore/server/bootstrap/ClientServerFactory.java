@@ -22,6 +22,7 @@ import io.metastore.server.grpc.watch.WatchService;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.http.Health;
 import io.metastore.server.http.HttpEndpoint;
+import io.metastore.server.memory.MemberHeap;
 import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.memory.MemoryUse;
@@ -207,7 +208,7 @@ final class ClientServerFactory {
         HttpEndpoint http = HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text);
         PeerStatus peerStatus = new PeerStatus(
                 replica,
-                memory.heapBytes(),
+                MemberHeap.of(config),
                 () -> instrumentation.metrics().gaugeValue("metastore_backup_age_seconds"),
                 threads.pool("peer-status", 1, CONSOLE_QUEUE));
         if (config.http().console()) {

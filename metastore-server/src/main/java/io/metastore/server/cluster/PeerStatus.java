@@ -1,5 +1,6 @@
 package io.metastore.server.cluster;
 
+import io.metastore.server.memory.MemberHeap;
 import io.metastore.server.peer.PeerException;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Replica;
@@ -21,31 +22,37 @@ public final class PeerStatus {
      * A member's status. It is sent as big-endian 8-byte fields; a receiver ignores further bytes.
      *
      * @param backupAgeSeconds NaN unless the member writes a continuous backup
-     * @param heapBytes 0 from release a10d2fc2, which sends only the first two fields
+     * @param heap not sent by release a10d2fc2
      */
-    public record Report(long appliedIndex, double backupAgeSeconds, long heapBytes) {
+    public record Report(long appliedIndex, double backupAgeSeconds, MemberHeap heap) {
         private byte[] encode() {
-            return ByteBuffer.allocate(2 * Long.BYTES + Double.BYTES)
+            return ByteBuffer.allocate(3 * Long.BYTES + Double.BYTES)
                     .putLong(appliedIndex)
                     .putDouble(backupAgeSeconds)
-                    .putLong(heapBytes)
+                    .putLong(heap.workingBytes())
+                    .putLong(heap.dataBytes())
                     .array();
         }
 
         private static Report decode(byte[] body) {
             ByteBuffer fields = ByteBuffer.wrap(body);
-            return new Report(fields.getLong(), fields.getDouble(), fields.hasRemaining() ? fields.getLong() : 0);
+            return new Report(
+                    fields.getLong(),
+                    fields.getDouble(),
+                    fields.hasRemaining()
+                            ? new MemberHeap(fields.getLong(), fields.getLong())
+                            : MemberHeap.OLD_RELEASE);
         }
     }
 
     private final Replica replica;
-    private final long heapBytes;
+    private final MemberHeap heap;
     private final DoubleSupplier backupAgeSeconds;
 
     /** Starts serving peers' requests. */
-    public PeerStatus(Replica replica, long heapBytes, DoubleSupplier backupAgeSeconds, Executor executor) {
+    public PeerStatus(Replica replica, MemberHeap heap, DoubleSupplier backupAgeSeconds, Executor executor) {
         this.replica = replica;
-        this.heapBytes = heapBytes;
+        this.heap = heap;
         this.backupAgeSeconds = backupAgeSeconds;
         replica.peers().handle(METHOD, handler(this::local, executor));
     }
@@ -77,6 +84,6 @@ public final class PeerStatus {
     }
 
     private Report local() {
-        return new Report(replica.raft().appliedIndex(), backupAgeSeconds.getAsDouble(), heapBytes);
+        return new Report(replica.raft().appliedIndex(), backupAgeSeconds.getAsDouble(), heap);
     }
 }

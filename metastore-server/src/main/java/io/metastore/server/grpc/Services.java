@@ -60,7 +60,6 @@ import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -210,12 +209,7 @@ public final class Services {
                 parts.headers(),
                 parts.space(),
                 parts.limits(),
-                new ValueCopies(
-                        state,
-                        config.storageEngine() == ServerConfig.StorageEngine.MEMORY
-                                ? OptionalLong.of(parts.memory().engineBytes())
-                                : OptionalLong.empty(),
-                        config.maxRequestBytes()),
+                new ValueCopies(state, parts.limits()::maxDataBytes, config.maxRequestBytes()),
                 parts.access(),
                 config.maxTxnOps(),
                 calls,

@@ -1,5 +1,7 @@
 package io.metastore.server.memory;
 
+import static io.metastore.server.memory.MemberHeap.OLD_RELEASE;
+
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.cluster.Member;
@@ -12,8 +14,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,41 +42,39 @@ public final class ClusterLimits {
     private static final int TICKS_PER_WARNING = 30;
     private static final Logger LOG = LoggerFactory.getLogger(ClusterLimits.class);
 
-    private static final long OLD_RELEASE = 0;
-
     private final PeerHeapFile reports;
     private final MemberStore members;
     private final long memberId;
-    private final long heapBytes;
-    private final LongFunction<CompletableFuture<Optional<Long>>> heapOfPeer;
+    private final MemberHeap ownHeap;
+    private final LongFunction<CompletableFuture<Optional<MemberHeap>>> heapOfPeer;
     private final DeletionBound oldDeletions;
     private final LeaseBound oldLeases;
 
     // Guarded by this.
-    private final Map<Long, Long> peerHeaps = new HashMap<>();
+    private final Map<Long, MemberHeap> peerHeaps = new HashMap<>();
     private long ticks;
 
     private volatile long smallestHeap;
+    private volatile OptionalLong smallestDataHeap = OptionalLong.empty();
     private volatile boolean upgrading;
 
     /**
      * Creates the limits from the stored reports.
      *
-     * @param heapOfPeer requests a peer's heap size: 0 from an old release, empty if it is unreachable
+     * @param heapOfPeer requests a peer's heap sizes; empty if it is unreachable
      */
     public ClusterLimits(
             StateMachine state,
             long memberId,
-            long heapBytes,
+            MemberHeap ownHeap,
             PeerHeapFile reports,
-            LongFunction<CompletableFuture<Optional<Long>>> heapOfPeer) {
+            LongFunction<CompletableFuture<Optional<MemberHeap>>> heapOfPeer) {
         this.members = state.members();
         this.memberId = memberId;
-        this.heapBytes = heapBytes;
-        this.smallestHeap = heapBytes;
+        this.ownHeap = ownHeap;
         this.heapOfPeer = heapOfPeer;
-        this.oldDeletions = new DeletionBound(state.store(), heapBytes);
-        this.oldLeases = new LeaseBound(state, heapBytes);
+        this.oldDeletions = new DeletionBound(state.store(), ownHeap.workingBytes());
+        this.oldLeases = new LeaseBound(state, ownHeap.workingBytes());
         this.reports = reports;
         peerHeaps.putAll(reports.load());
         update();
@@ -80,12 +83,17 @@ public final class ClusterLimits {
     /** Polls the peers that are due. */
     public void tick() {
         for (long peer : duePeers()) {
-            var unused = heapOfPeer.apply(peer).thenAccept(heap -> heap.ifPresent(bytes -> reported(peer, bytes)));
+            var unused = heapOfPeer.apply(peer).thenAccept(heap -> heap.ifPresent(sizes -> reported(peer, sizes)));
         }
     }
 
     public long maxLeases() {
         return smallestHeap / HEAP_BYTES_PER_LEASE;
+    }
+
+    /** The capacity of the smallest in-memory engine; empty if all members store their data on disk. */
+    public OptionalLong maxDataBytes() {
+        return smallestDataHeap;
     }
 
     /** Whether a member may still run release a10d2fc2. */
@@ -122,13 +130,13 @@ public final class ClusterLimits {
                             Long.toHexString(peer.id())));
         }
         return peers.stream()
-                .filter(peer ->
-                        ticks % TICKS_PER_REFRESH == 1 || peerHeaps.getOrDefault(peer, OLD_RELEASE) == OLD_RELEASE)
+                .filter(peer -> ticks % TICKS_PER_REFRESH == 1
+                        || peerHeaps.getOrDefault(peer, OLD_RELEASE).equals(OLD_RELEASE))
                 .toList();
     }
 
-    private synchronized void reported(long peer, long bytes) {
-        peerHeaps.put(peer, bytes);
+    private synchronized void reported(long peer, MemberHeap heap) {
+        peerHeaps.put(peer, heap);
         reports.store(peerHeaps);
         update();
     }
@@ -142,8 +150,14 @@ public final class ClusterLimits {
 
     private void update() {
         upgrading = peerHeaps.containsValue(OLD_RELEASE) || !silentPeers().isEmpty();
-        smallestHeap = peerHeaps.values().stream()
-                .filter(bytes -> bytes != OLD_RELEASE)
-                .reduce(heapBytes, Math::min);
+        smallestHeap = smallest(MemberHeap::workingBytes).orElse(0);
+        smallestDataHeap = smallest(MemberHeap::dataBytes);
+    }
+
+    private OptionalLong smallest(ToLongFunction<MemberHeap> size) {
+        return Stream.concat(Stream.of(ownHeap), peerHeaps.values().stream())
+                .mapToLong(size)
+                .filter(bytes -> bytes > 0)
+                .min();
     }
 }

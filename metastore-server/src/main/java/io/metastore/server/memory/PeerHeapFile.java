@@ -14,16 +14,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the peers' reported heap sizes across restarts: pairs of member ID and size, then a CRC32C, all big-endian and 8
- * bytes long. It is a cache, so it is not fsynced, and a corrupt file counts as empty.
+ * Keeps the peers' reported heap sizes across restarts: each peer's ID and two sizes, then a CRC32C, all big-endian and
+ * 8 bytes long. It is a cache, so it is not fsynced, and a corrupt file counts as empty.
  */
 public final class PeerHeapFile {
     private static final Logger LOG = LoggerFactory.getLogger(PeerHeapFile.class);
-    private static final int PAIR_BYTES = 2 * Long.BYTES;
+    private static final int PEER_BYTES = 3 * Long.BYTES;
 
     private final Path file;
     private final Executor writer;
-    private Map<Long, Long> submitted = Map.of();
+    private Map<Long, MemberHeap> submitted = Map.of();
 
     /** @param writer runs one task at a time */
     public PeerHeapFile(Path file, Executor writer) {
@@ -31,13 +31,13 @@ public final class PeerHeapFile {
         this.writer = writer;
     }
 
-    synchronized Map<Long, Long> load() {
-        Map<Long, Long> heaps = new HashMap<>();
+    synchronized Map<Long, MemberHeap> load() {
+        Map<Long, MemberHeap> heaps = new HashMap<>();
         try {
             if (Files.exists(file)) {
                 ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-                while (bytes.remaining() > PAIR_BYTES) {
-                    heaps.put(bytes.getLong(), bytes.getLong());
+                while (bytes.remaining() > PEER_BYTES) {
+                    heaps.put(bytes.getLong(), new MemberHeap(bytes.getLong(), bytes.getLong()));
                 }
                 if (bytes.remaining() != Long.BYTES || checksum(bytes) != bytes.getLong()) {
                     throw new IOException("checksum mismatch");
@@ -51,11 +51,11 @@ public final class PeerHeapFile {
     }
 
     /** Does not block. */
-    synchronized void store(Map<Long, Long> heaps) {
+    synchronized void store(Map<Long, MemberHeap> heaps) {
         if (heaps.equals(submitted)) {
             return;
         }
-        Map<Long, Long> copy = Map.copyOf(heaps);
+        Map<Long, MemberHeap> copy = Map.copyOf(heaps);
         try {
             writer.execute(() -> write(copy));
             submitted = copy;
@@ -64,9 +64,10 @@ public final class PeerHeapFile {
         }
     }
 
-    private void write(Map<Long, Long> heaps) {
-        ByteBuffer bytes = ByteBuffer.allocate(heaps.size() * PAIR_BYTES + Long.BYTES);
-        heaps.forEach((peer, heap) -> bytes.putLong(peer).putLong(heap));
+    private void write(Map<Long, MemberHeap> heaps) {
+        ByteBuffer bytes = ByteBuffer.allocate(heaps.size() * PEER_BYTES + Long.BYTES);
+        heaps.forEach(
+                (peer, heap) -> bytes.putLong(peer).putLong(heap.workingBytes()).putLong(heap.dataBytes()));
         bytes.putLong(checksum(bytes));
         try {
             Path partial = Files.write(file.resolveSibling(file.getFileName() + ".tmp"), bytes.array());

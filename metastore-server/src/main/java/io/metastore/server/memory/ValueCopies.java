@@ -18,10 +18,11 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * Keeps {@code ignore_value} puts within the heap of the in-memory engine. Each stores its key's value again, so it
+ * Keeps {@code ignore_value} puts within the heap of every in-memory engine. Each stores its key's value again, so it
  * adds much more data than its request shows.
  *
  * <p>A value may grow before its copies are applied, so concurrent copies are charged at the maximum request size. If
@@ -39,7 +40,7 @@ public final class ValueCopies {
 
     private final MvccStore store;
     private final MemberStore members;
-    private final OptionalLong engineBytes;
+    private final Supplier<OptionalLong> engineBytes;
     private final long maxValueBytes;
 
     // Guarded by this.
@@ -50,9 +51,9 @@ public final class ValueCopies {
     /**
      * Creates the guard of one member.
      *
-     * @param engineBytes the heap for data; empty for an engine on disk
+     * @param engineBytes the capacity of the cluster's smallest in-memory engine, if there is one
      */
-    public ValueCopies(StateMachine state, OptionalLong engineBytes, long maxValueBytes) {
+    public ValueCopies(StateMachine state, Supplier<OptionalLong> engineBytes, long maxValueBytes) {
         this.store = state.store();
         this.members = state.members();
         this.engineBytes = engineBytes;
@@ -61,7 +62,7 @@ public final class ValueCopies {
 
     /** The bytes that {@link #reserve} takes for the command; 0 if it needs no reservation. */
     public long charge(Command command) {
-        return engineBytes.isEmpty() ? 0 : copiedBy(command, key -> maxValueBytes);
+        return engineBytes.get().isEmpty() ? 0 : copiedBy(command, key -> maxValueBytes);
     }
 
     /** Completes when the command may be proposed, or fails with NO_SPACE if its copies do not fit. */
@@ -104,7 +105,7 @@ public final class ValueCopies {
     private synchronized List<Runnable> admit(long releasedBytes) {
         inFlightBytes -= releasedBytes;
         // Each member may propose copies at the same time.
-        long free = (engineBytes.orElseThrow() - store.dbSize().inUse())
+        long free = (engineBytes.get().orElse(Long.MAX_VALUE) - store.dbSize().inUse())
                 / Math.max(1, members.members().size());
         List<Runnable> completions = new ArrayList<>();
         while (!waiting.isEmpty() && (inFlightBytes == 0 || inFlightBytes + waiting.element().bytes <= free)) {

@@ -3,6 +3,7 @@ package io.metastore.server.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.raft.PeerTransport;
+import io.metastore.server.memory.MemberHeap;
 import io.metastore.server.peer.PeerException;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -22,7 +23,8 @@ class PeerStatusTest {
         appliedIndex = 7;
         queued.forEach(Runnable::run);
 
-        assertThat(responses).containsExactly("0000000000000007" + "4000000000000000" + "0000000000000003");
+        assertThat(responses)
+                .containsExactly("0000000000000007" + "4000000000000000" + "0000000000000003" + "0000000000000004");
     }
 
     @Test
@@ -35,7 +37,7 @@ class PeerStatusTest {
     }
 
     private void request(Executor executor) {
-        PeerStatus.handler(() -> new PeerStatus.Report(appliedIndex, 2, 3), executor)
+        PeerStatus.handler(() -> new PeerStatus.Report(appliedIndex, 2, new MemberHeap(3, 4)), executor)
                 .handle(1, new byte[0], new PeerTransport.Reply() {
                     @Override
                     public void answered(byte[] body) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClusterLimitsTest {
-    private static final Optional<Long> DOWN = Optional.empty();
+    private static final Optional<MemberHeap> DOWN = Optional.empty();
     private static final List<String> URLS = List.of("http://peer:2380");
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
@@ -36,11 +36,11 @@ class ClusterLimitsTest {
         state.commit(1, 1);
     }
 
-    private ClusterLimits restart(Optional<Long> report) {
+    private ClusterLimits restart(Optional<MemberHeap> report) {
         ClusterLimits limits = new ClusterLimits(
                 state,
                 1,
-                1 << 20,
+                new MemberHeap(1 << 20, 0),
                 new PeerHeapFile(dir.resolve("heaps"), Runnable::run),
                 peer -> CompletableFuture.completedFuture(report));
         limits.tick();
@@ -51,12 +51,22 @@ class ClusterLimitsTest {
     void peerCountsAsAnOldReleaseUntilItReportsItsLimits() {
         addPeer(URLS);
         assertThat(restart(DOWN).isUpgrading()).isTrue();
-        assertThat(restart(Optional.of(7000L)).isUpgrading()).isFalse();
+        assertThat(restart(Optional.of(new MemberHeap(7000, 0))).isUpgrading()).isFalse();
         assertThat(restart(DOWN).isUpgrading()).isFalse();
         assertThat(restart(DOWN).maxLeases()).isEqualTo(2);
-        assertThat(restart(Optional.of(0L)).isUpgrading())
+        assertThat(restart(Optional.of(MemberHeap.OLD_RELEASE)).isUpgrading())
                 .as("after a rollback")
                 .isTrue();
+    }
+
+    @Test
+    void inMemoryPeerLimitsTheDataUntilItChangesItsEngine() {
+        addPeer(URLS);
+
+        assertThat(restart(Optional.of(new MemberHeap(7000, 3000))).maxDataBytes())
+                .hasValue(3000);
+        assertThat(restart(DOWN).maxDataBytes()).hasValue(3000);
+        assertThat(restart(Optional.of(new MemberHeap(7000, 0))).maxDataBytes()).isEmpty();
     }
 
     @Test
@@ -68,7 +78,7 @@ class ClusterLimitsTest {
     @Test
     void corruptFileIsIgnored() throws IOException {
         addPeer(URLS);
-        restart(Optional.of(7000L));
+        restart(Optional.of(new MemberHeap(7000, 0)));
         byte[] flipped = Files.readAllBytes(dir.resolve("heaps"));
         flipped[12] ^= 1;
         for (byte[] corrupt : List.of(flipped, new byte[0], new byte[19])) {

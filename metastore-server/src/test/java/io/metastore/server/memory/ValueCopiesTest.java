@@ -26,7 +26,7 @@ class ValueCopiesTest {
             .build());
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
-    private final ValueCopies copies = new ValueCopies(state, OptionalLong.of(1_000_000), 100_000);
+    private final ValueCopies copies = new ValueCopies(state, () -> OptionalLong.of(1_000_000), 100_000);
 
     @AfterEach
     void close() {

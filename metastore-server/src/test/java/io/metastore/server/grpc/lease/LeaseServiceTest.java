@@ -35,6 +35,7 @@ import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.Leader;
 import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.memory.ClusterLimits;
+import io.metastore.server.memory.MemberHeap;
 import io.metastore.server.memory.PeerHeapFile;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
@@ -79,9 +80,9 @@ class LeaseServiceTest {
     private final ClusterLimits limits = new ClusterLimits(
             state,
             22,
-            1 << 20,
+            new MemberHeap(1 << 20, 0),
             new PeerHeapFile(Path.of("never-written"), write -> {}),
-            peer -> CompletableFuture.completedFuture(Optional.of(peerHeapBytes)));
+            peer -> CompletableFuture.completedFuture(Optional.of(new MemberHeap(peerHeapBytes, 0))));
     private final ExpiryQueue queue = new ExpiryQueue(time::get);
     private final Deque<Long> randomIds = new ArrayDeque<>();
     private final LeaseKeeper keeper = new LeaseKeeper(

@@ -91,7 +91,7 @@ public final class ClusterLimits {
         return smallestHeap / HEAP_BYTES_PER_LEASE;
     }
 
-    /** The capacity of the smallest in-memory engine; empty if all members store their data on disk. */
+    /** The capacity of the smallest in-memory engine; empty if no member reports one. */
     public OptionalLong maxDataBytes() {
         return smallestDataHeap;
     }

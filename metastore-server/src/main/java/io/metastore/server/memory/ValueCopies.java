@@ -67,7 +67,8 @@ public final class ValueCopies {
 
     /** Completes when the command may be proposed, or fails with NO_SPACE if its copies do not fit. */
     public CompletableFuture<Void> reserve(Command command) {
-        Waiter waiter = new Waiter(command, charge(command), new CompletableFuture<>());
+        // Not charge(command): it returns 0 if the last in-memory member has left since the caller's own call.
+        Waiter waiter = new Waiter(command, copiedBy(command, key -> maxValueBytes), new CompletableFuture<>());
         synchronized (this) {
             if (waitingBytes >= MAX_WAITING_BYTES) {
                 return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());

@@ -26,7 +26,8 @@ class ValueCopiesTest {
             .build());
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
-    private final ValueCopies copies = new ValueCopies(state, () -> OptionalLong.of(1_000_000), 100_000);
+    private OptionalLong capacity = OptionalLong.of(1_000_000);
+    private final ValueCopies copies = new ValueCopies(state, () -> capacity, 100_000);
 
     @AfterEach
     void close() {
@@ -56,6 +57,18 @@ class ValueCopiesTest {
 
         assertThat(state.dbSizeInUse()).isBetween(900_000L, 1_100_000L);
         assertThatThrownBy(reservations.get(49)::join).hasRootCauseMessage(EtcdError.NO_SPACE.text());
+    }
+
+    @Test
+    void chargeStaysBalancedIfTheInMemoryMemberLeavesBeforeTheReservation() {
+        long charge = copies.charge(COPY);
+        capacity = OptionalLong.empty();
+        assertThat(copies.reserve(COPY)).isCompleted();
+        copies.release(charge);
+
+        capacity = OptionalLong.of(50_000);
+        assertThat(copies.reserve(COPY)).isCompleted();
+        assertThat(copies.reserve(COPY)).isNotDone();
     }
 
     @Test

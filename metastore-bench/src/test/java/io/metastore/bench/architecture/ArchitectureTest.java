@@ -83,7 +83,7 @@ class ArchitectureTest {
             .mayNotAccessAnyLayer();
 
     @ArchTest
-    static final ArchRule onlyTheEngineMakesCalls = noClasses()
+    static final ArchRule onlyTheDriverAndClientPackagesMakeCalls = noClasses()
             .that()
             .resideOutsideOfPackages("..bench.client..", "..bench.driver")
             .should()

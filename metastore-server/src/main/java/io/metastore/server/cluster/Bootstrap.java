@@ -115,7 +115,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /**
-     * Stores the identity in a data directory that has none, or that of a start that failed.
+     * Writes the identity to the data directory, replacing one left by a failed start.
      *
      * @param appliedIndex the applied index of the stored state
      * @throws StartException if that state belongs to another member, whose log may yet be restored
@@ -244,7 +244,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         }
     }
 
-    /** An initial member has a name from the beginning, but client URLs only when it has published itself. */
+    /** An initial member has a name from the beginning, but client URLs only when it has published its attributes. */
     static boolean hasRun(Member member) {
         return !member.clientUrls().isEmpty();
     }
@@ -253,7 +253,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     public static StartException dataIsGone(long member) {
         return new StartException(String.format(
                 Locale.ROOT,
-                "member %x has already been bootstrapped: its data is gone; remove it and add it anew",
+                "member %x has already been bootstrapped: its data is gone; remove it and add it again",
                 member));
     }
 

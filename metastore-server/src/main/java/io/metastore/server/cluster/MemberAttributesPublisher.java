@@ -86,7 +86,7 @@ public final class MemberAttributesPublisher {
                     throw new StartException("the member has been permanently removed from the cluster", failure);
                 }
                 if (closing.getAsBoolean()) {
-                    throw new StartException("ended before it had published itself", failure);
+                    throw new StartException("the member stopped before it published its attributes", failure);
                 }
                 LOG.warn("cannot publish this member yet reason={}", String.valueOf(failure.getMessage()));
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

@@ -58,7 +58,10 @@ final class LocalSpace {
         return excessLeases().or(() -> bytes > StepLog.STEP_BYTES ? diskShortage(COPIES * bytes) : Optional.empty());
     }
 
-    /** Allows twice the limit: revoked leases stay until their keys are deleted, so a seed holds old and new ones. */
+    /**
+     * Allows twice the limit: revoked leases stay until their keys are deleted, so old and new leases coexist while the
+     * standby copies the source again.
+     */
     Optional<String> excessLeases() {
         return leaseShortage(leases.size() / 2);
     }

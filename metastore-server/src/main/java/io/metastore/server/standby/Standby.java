@@ -36,7 +36,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     private static final Duration DEFAULT_PROMOTION_TIMEOUT = Duration.ofMinutes(10);
     private static final Duration MAX_PROMOTION_TIMEOUT = Duration.ofDays(1);
 
-    /** The time after a promotion's timeout in which it lifts the fence and responds. */
+    /** Extra time for a timed-out promotion to unblock the source's writes (see {@link Fence}) and respond. */
     static final Duration PROMOTION_GRACE = Duration.ofSeconds(30);
 
     private static final int BEGIN_ATTEMPTS = 5;
@@ -91,7 +91,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 request -> promoteAsLeader(LeaderCall.parse(PromoteRequest.parser(), request)));
     }
 
-    /** Whether the state is a standby's before the end of its first seed. */
+    /** Whether this is a standby that has not finished its first copy of the source's data (see {@link Seed}). */
     public static boolean isIncomplete(StateMachine state) {
         StandbyState now = state.standby();
         return now.getActive() && now.getSeeds() == 0;
@@ -154,7 +154,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
 
     private void begin() throws StartException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
-            // Read before the role, because another member may begin and seed meanwhile.
+            // Check for data before hasRole(), because another member may start to copy the source meanwhile.
             AuthState auth = state.auth().state();
             boolean empty = state.store().currentRevision() == 1
                     && state.leases().size() == 0

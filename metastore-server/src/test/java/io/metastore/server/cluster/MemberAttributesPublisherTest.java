@@ -32,7 +32,7 @@ class MemberAttributesPublisherTest {
 
         assertThatThrownBy(() -> publication.publish(new Member(1, "a", List.of(), List.of(), false), List.of()))
                 .isInstanceOf(StartException.class)
-                .hasMessage("ended before it had published itself");
+                .hasMessage("the member stopped before it published its attributes");
     }
 
     /** In a two-member cluster, the remaining member cannot continue alone until both have committed the change. */

@@ -39,7 +39,7 @@ class LostDataIT {
 
             Eventually.await(TIMEOUT, () -> "the member exits; log tail:\n" + lost.logTail(), () -> !lost.isAlive());
             assertThat(lost.exitCode()).isEqualTo(1);
-            assertThat(lost.logOfThisStart()).contains("its data is gone; remove it and add it anew");
+            assertThat(lost.logOfThisStart()).contains("its data is gone; remove it and add it again");
             assertThat(lost.startRefused())
                     .as("the second start is also refused")
                     .contains("its data is gone");

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 
 /** Chooses RocksDB's {@code max_open_files}, which is unbounded by default. */
 final class OpenFileLimit {
-    /** Connections may use three quarters of the file descriptors. The Raft log and the JVM need some of the rest. */
+    /** RocksDB gets an eighth of the descriptors. Connections get three quarters, and the log and JVM the rest. */
     private static final int SHARE = 8;
     /** RocksDB raises smaller values to this. */
     private static final int MIN = 20;

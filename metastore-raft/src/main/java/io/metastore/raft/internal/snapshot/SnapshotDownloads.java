@@ -61,7 +61,7 @@ final class SnapshotDownloads {
     /** Reuses a file that an earlier transfer installed. */
     private static void link(Path download, Path installed, long length) {
         try {
-            // A short file would be appended to, and the state may share it.
+            // The download would append to an incomplete file, which the live database may share by a hard link.
             if (Files.notExists(download) && Files.size(installed) == length) {
                 Files.createLink(download, installed);
             }

@@ -42,7 +42,7 @@ final class Etcdctl {
         return start(arguments, List.of("--command-timeout=30s"));
     }
 
-    /** Starts etcdctl with extra flags that suit only commands that exit by themselves. */
+    /** Starts etcdctl with the given global flags, and redirects its output to files. */
     private Running start(List<String> arguments, List<String> flags) {
         List<String> command = new ArrayList<>(List.of(binary.toString(), "--endpoints=" + endpoint));
         command.addAll(flags);

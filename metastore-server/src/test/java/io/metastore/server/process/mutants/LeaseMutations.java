@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Defects in lease handling. Public for the code injected into the server. */
 public final class LeaseMutations {
 
-    /** The minimum TTL of a renewed lease, in seconds. */
+    /** The TTL in seconds that a follower reports for a keep-alive that it does not forward. */
     private static final long SHORTEST = 2;
 
     private LeaseMutations() {}

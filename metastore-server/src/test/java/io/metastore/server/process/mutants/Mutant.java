@@ -37,7 +37,7 @@ public enum Mutant {
             null),
     LOG_LOSES_ITS_TAIL(
             "a restarted member loses its last log entries, as if they were not fsynced",
-            method("io.metastore.raft.log.SegmentedLog", "open", 3),
+            method("io.metastore.raft.log.SegmentedLog", "open", 4),
             LogMutations.TailLost.class),
     ENTRIES_REPLAYED(
             "a restarted member applies its first entries twice, as if its applied index were stale",

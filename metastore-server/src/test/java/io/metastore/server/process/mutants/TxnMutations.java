@@ -31,11 +31,11 @@ public final class TxnMutations {
         return isIdle && Effect.isDue(WITHOUT_CHANGE) ? lastRevision + 1 : lastRevision;
     }
 
-    public static List<Command> ofThePresent(List<Command> commands) {
-        return commands.stream().map(TxnMutations::ofThePresent).toList();
+    public static List<Command> atCurrentRevision(List<Command> commands) {
+        return commands.stream().map(TxnMutations::atCurrentRevision).toList();
     }
 
-    private static Command ofThePresent(Command command) {
+    private static Command atCurrentRevision(Command command) {
         if (!(command instanceof Command.Txn txn)
                 || txn.request().getSuccessList().stream().noneMatch(TxnMutations::readsThePast)) {
             return command;
@@ -69,10 +69,10 @@ public final class TxnMutations {
 
         private Counted() {}
 
-        /** Whether the command executed operations without changing anything. */
+        /** Whether the command changed no key. Its reads must not count, because only the proposer executes them. */
         @Advice.OnMethodEnter
-        static boolean enter(@Advice.FieldValue("sub") long changes, @Advice.FieldValue("done") int done) {
-            return changes == 0 && done > 0;
+        static boolean enter(@Advice.FieldValue("sub") long changes) {
+            return changes == 0;
         }
 
         @Advice.OnMethodExit
@@ -90,7 +90,7 @@ public final class TxnMutations {
 
         @Advice.OnMethodEnter
         static void enter(@Advice.Argument(value = 0, readOnly = false) List<Command> commands) {
-            commands = ofThePresent(commands);
+            commands = atCurrentRevision(commands);
         }
     }
 }

@@ -3,12 +3,16 @@ package io.metastore.server.process.mutants;
 import io.metastore.storage.mvcc.Change;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import net.bytebuddy.asm.Advice;
 
 /** Defects in watches. Public for the code injected into the server. */
 public final class WatchMutations {
 
     private static final int BATCHES_BETWEEN_LOSSES = 10;
+
+    /** A full stream rejects a duplicate and rewinds its watcher, so unlimited duplicates would flood the client. */
+    private static final AtomicInteger DUPLICATES_LEFT = new AtomicInteger(20);
 
     private WatchMutations() {}
 
@@ -17,7 +21,7 @@ public final class WatchMutations {
     }
 
     public static <T> List<T> withLastTwice(List<T> blocks) {
-        if (blocks.isEmpty()) {
+        if (blocks.isEmpty() || DUPLICATES_LEFT.getAndDecrement() <= 0) {
             return blocks;
         }
         Effect.count();

@@ -4,10 +4,9 @@ import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.data.StartException;
 import io.metastore.server.files.FileTrees;
+import io.metastore.server.transport.ReservedPort;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +39,7 @@ final class TrainingRun {
 
     private final Path directory;
     private final Process client;
+    private final List<ReservedPort> ports = new ArrayList<>();
 
     private TrainingRun(Path directory, Process client) {
         this.directory = directory;
@@ -51,11 +51,13 @@ final class TrainingRun {
         try {
             Path directory = Files.createTempDirectory("metastore-train");
             Process client = startClient(directory);
+            TrainingRun run = new TrainingRun(directory, client);
             try {
-                new TrainingRun(directory, client).train();
+                run.train();
             } finally {
                 client.destroyForcibly().waitFor();
                 FileTrees.delete(directory);
+                run.ports.forEach(ReservedPort::close);
             }
             out.println("training complete");
             return 0;
@@ -150,7 +152,7 @@ final class TrainingRun {
     private MetaStoreServer startSingleMember() throws IOException, StartException {
         Path file = Files.writeString(directory.resolve("config.yaml"), "name: single\nmemory-budget: 0\n");
         var unused = ConfiguredBudget.of(List.of("--config-file=" + file));
-        String url = freeUrls(1).get(0);
+        String url = reservePeerUrl();
         return member("single", url, "single=" + url)
                 .option(Flag.PEER_AUTO_TLS, "true")
                 .option(Flag.AUDIT_LOG, directory.resolve("audit.log").toString())
@@ -158,10 +160,10 @@ final class TrainingRun {
                 .start();
     }
 
-    private List<Callable<MetaStoreServer>> cluster() throws IOException {
+    private List<Callable<MetaStoreServer>> cluster() {
         Map<String, String> peerUrls = new LinkedHashMap<>();
-        for (String url : freeUrls(3)) {
-            peerUrls.put("m" + peerUrls.size(), url);
+        for (int i = 0; i < 3; i++) {
+            peerUrls.put("m" + i, reservePeerUrl());
         }
         String all = peerUrls.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
         TrainingCertificates tls = new TrainingCertificates(directory);
@@ -193,19 +195,9 @@ final class TrainingRun {
     }
 
     /** Members must know each other's ports before any of them listens. */
-    private static List<String> freeUrls(int count) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            for (int i = 0; i < count; i++) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            return sockets.stream()
-                    .map(socket -> "https://127.0.0.1:" + socket.getLocalPort())
-                    .toList();
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-        }
+    private String reservePeerUrl() {
+        ReservedPort port = new ReservedPort();
+        ports.add(port);
+        return port.url("https").toString();
     }
 }

@@ -18,6 +18,7 @@ import io.metastore.server.bootstrap.StoreAdmin;
 import io.metastore.server.config.Flag;
 import io.metastore.server.tls.CertificateFiles;
 import io.metastore.server.tls.SelfSigned;
+import io.metastore.server.transport.ReservedPort;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.metastore.embedded.testing;
+package io.metastore.server.transport;
 
 import com.google.common.net.InetAddresses;
 import java.io.IOException;
@@ -8,16 +8,16 @@ import java.net.Socket;
 import java.net.URI;
 
 /**
- * A free loopback port that a test member keeps across restarts. On Linux a bound socket that does not listen stops the kernel
+ * A free loopback port that a member keeps across restarts. On Linux a bound socket that does not listen stops the kernel
  * from assigning the port again, while the member can still bind it. Other systems forbid that, so there it is only selected.
  */
-final class ReservedPort implements AutoCloseable {
-    static final String HOST = "127.0.0.1";
+public final class ReservedPort implements AutoCloseable {
+    public static final String HOST = "127.0.0.1";
 
     private final Socket socket = new Socket();
     private final int port;
 
-    ReservedPort() {
+    public ReservedPort() {
         try {
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(InetAddresses.forString(HOST), 0));
@@ -31,7 +31,7 @@ final class ReservedPort implements AutoCloseable {
         }
     }
 
-    URI url(String scheme) {
+    public URI url(String scheme) {
         return URI.create(scheme + "://" + HOST + ":" + port);
     }
 

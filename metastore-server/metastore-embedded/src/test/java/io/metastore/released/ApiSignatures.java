@@ -23,13 +23,13 @@ import java.util.stream.Stream;
 /** Describes a Java type as a set of signatures that callers may rely on. A compatible change keeps them all. */
 public final class ApiSignatures {
     private static final Pattern RELEASED =
-            Pattern.compile("io\\.metastore\\.(api|raft|storage|testing|embedded)\\..*");
+            Pattern.compile("io\\.metastore\\.(api|raft|storage|testing|embedded|server\\.config)\\..*");
     private static final Pattern OWN_TYPE = Pattern.compile("io\\.metastore\\.[\\w.$]+");
 
     private ApiSignatures() {}
 
     /**
-     * Prints the content of {@code released/api.txt.gz}. Run it at a release, with the release's unshaded jars and JUnit on
+     * Prints the lines to add to {@code released/api.txt.gz}. Run it at a release, with the release's unshaded jars and JUnit on
      * the class path and no other test classes.
      */
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
@@ -37,13 +37,12 @@ public final class ApiSignatures {
         ClassPath.from(ApiSignatures.class.getClassLoader()).getAllClasses().stream()
                 .map(ClassPath.ClassInfo::getName)
                 .filter(RELEASED.asMatchPredicate())
-                .filter(name -> !name.contains(".internal."))
                 .forEach(pending::add);
         Set<String> seen = new HashSet<>();
         Set<String> lines = new TreeSet<>();
         while (!pending.isEmpty()) {
             String name = pending.remove();
-            if (seen.add(name)) {
+            if (!name.contains(".internal.") && seen.add(name)) {
                 // A program that names a nested type also names the type around it.
                 pending.add(load(name).getNestHost().getName());
                 for (String fact : of(load(name))) {

@@ -13,8 +13,8 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the Java API of the releases at commits 6299a404 and a10d2fc2. The test is in this module because it depends
- * on all other libraries.
+ * Checks the Java API of the releases at commits 6299a404, a10d2fc2 and c8131157. The test is in this module because it
+ * depends on all other libraries.
  */
 class ReleasedApiTest {
     @Test
@@ -26,6 +26,8 @@ class ReleasedApiTest {
             assertThat(released)
                     .contains(
                             "io.metastore.embedded.MetaStore is a class",
+                            "io.metastore.embedded.recipes.LeaderLatch is a class",
+                            "io.metastore.server.config.GoDuration is a class",
                             "io.metastore.storage.mvcc.KeyBrowser is a class");
             assertThat(broken(released))
                     .as("released API that was removed or changed")

@@ -5,6 +5,7 @@ import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
+import io.metastore.server.config.HelpText;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.PrintedConfig;
 import io.metastore.server.config.ServerConfig;
@@ -91,7 +92,7 @@ public final class Commands {
         try {
             Arguments arguments = Arguments.parse(line);
             if (arguments.isHelpAsked()) {
-                System.out.print(Usage.full());
+                System.out.print(HelpText.full());
                 return 0;
             }
             if (arguments.isVersionAsked()) {
@@ -115,7 +116,7 @@ public final class Commands {
             return task.run(config, log);
         } catch (Arguments.UsageException wrongArguments) {
             System.err.println(wrongArguments.getMessage());
-            System.err.print(Usage.brief());
+            System.err.print(HelpText.brief());
             return EXIT_USAGE;
         } catch (ConfigException | IOException wrong) {
             LogSetup.untilConfigured();

@@ -3,7 +3,6 @@ package io.metastore.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.metastore.server.cli.Usage;
 import io.metastore.server.tls.CertificateFiles;
 import io.metastore.server.tls.TlsConfig;
 import java.nio.file.Path;
@@ -447,7 +446,7 @@ class ServerConfigTest {
     @Test
     void everyFlagHasItsOwnName() {
         assertThat(Arrays.stream(Flag.values()).map(Flag::flagName)).doesNotHaveDuplicates();
-        assertThat(Usage.full()).contains("--name", "--storage-engine");
-        assertThat(Usage.brief()).contains("metastore snapshot", "metastore stats", "metastore train");
+        assertThat(HelpText.full()).contains("--name", "--storage-engine");
+        assertThat(HelpText.brief()).contains("metastore snapshot", "metastore stats", "metastore train");
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.server.released;
 
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
@@ -55,7 +56,9 @@ class ReleasedDataTest {
         "a10d2fc2-rocksdb, ROCKSDB",
         "a10d2fc2-rocksdb, MEMORY",
         "a10d2fc2-memory, MEMORY",
-        "a10d2fc2-memory, ROCKSDB"
+        "a10d2fc2-memory, ROCKSDB",
+        "c8131157, ROCKSDB",
+        "c8131157, MEMORY"
     })
     void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
         unpack(sample);
@@ -74,14 +77,34 @@ class ReleasedDataTest {
 
     @ParameterizedTest
     @EnumSource
-    void backupFormat1VerifiesAndRestores(StorageEngine engine) throws Exception {
-        unpack("a10d2fc2-rocksdb");
+    void standbyOpensWithAllItsDataAndStaysReadOnly(StorageEngine engine) throws Exception {
+        unpack("c8131157");
+        Map<String, String> expected = expected("c8131157");
+
+        withMember("standby.etcd", engine, channel -> {
+            assertThat(state(channel)).isEqualTo(expected);
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("new"))
+                    .build();
+            assertThatThrownBy(() -> KVGrpc.newBlockingStub(channel).put(put))
+                    .hasMessageContaining("read-only standby");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a10d2fc2-rocksdb, a10d2fc2-backup, ROCKSDB",
+        "a10d2fc2-rocksdb, a10d2fc2-backup, MEMORY",
+        "c8131157, c8131157-backup, ROCKSDB"
+    })
+    void backupVerifiesAndRestores(String sample, String restored, StorageEngine engine) throws Exception {
+        unpack(sample);
         String backup = directory.resolve("backup").toString();
 
         backup("verify", backup);
         backup("restore", backup, "--to-revision=23", "--data-dir=" + directory.resolve("restored"));
 
-        Map<String, String> expected = expected("a10d2fc2-backup");
+        Map<String, String> expected = expected(restored);
         withMember("restored", engine, channel -> assertThat(state(channel)).isEqualTo(expected));
     }
 
@@ -110,6 +133,7 @@ class ReleasedDataTest {
                 .range(RangeRequest.newBuilder()
                         .setKey(ALL_KEYS)
                         .setRangeEnd(ALL_KEYS)
+                        .setSerializable(true)
                         .build());
         Hasher etcdctlOutput = Hashing.sha256().newHasher();
         for (var kv : range.getKvsList()) {

@@ -14,6 +14,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.diagnostics.stats.StatsCommand;
 import io.metastore.server.http.RawHttp;
+import io.metastore.server.standby.StandbyCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -50,6 +51,7 @@ class ReleasedInterfacesTest {
                         case SnapshotCommand.NAME -> SnapshotCommand.run(line, out, out);
                         case StatsCommand.NAME -> StatsCommand.run(line, out, out);
                         case BackupCommand.NAME -> BackupCommand.run(line, out, out);
+                        case StandbyCommand.NAME -> StandbyCommand.run(line, out, out);
                         default -> {
                             assertThat(OfflineCommand.NAMES).contains(words.get(0));
                             yield OfflineCommand.run(List.of(words.get(0), "--help"), out, out);

@@ -1,11 +1,7 @@
-package io.metastore.server.cli;
-
-import io.metastore.server.config.FeatureGates;
-import io.metastore.server.config.Flag;
-import io.metastore.server.config.FlagGroup;
+package io.metastore.server.config;
 
 /** The help text: a summary after a usage error, and all flags for {@code --help}. */
-public final class Usage {
+public final class HelpText {
     private static final String SHORT = """
             Usage:
 
@@ -44,7 +40,7 @@ public final class Usage {
                 Build the JVM's AOT/CDS cache for faster startup. Run once after installing.
             """;
 
-    private Usage() {}
+    private HelpText() {}
 
     public static String brief() {
         return SHORT;

@@ -3,6 +3,8 @@ package io.metastore.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.metastore.server.config.Flag;
+import io.metastore.server.config.Options;
 import io.metastore.server.config.Version;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code bin/metastore} and related scripts with a fake java that prints how it was called. */
@@ -99,13 +102,41 @@ class LauncherTest {
                 .contains(sized);
         assertThat(launch(Map.of(), "--memory-budget=134217728"))
                 .startsWith("metastore: 128 MiB of memory is below the minimum");
-        assertThat(launch(Map.of(), "--memory-budget=1g")).startsWith("metastore: --memory-budget: expected a decimal");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "512Mi, 536870912",
+        "512 mib, 536870912",
+        "512m, 536870912",
+        "512MB, 512000000",
+        "0.5G, 536870912",
+        "1.08GB, 1080000000",
+        "0.0005TiB, 549755814",
+        "524288k, 536870912",
+        "' 536870912B\t', 536870912"
+    })
+    void launcherAndServerAgreeOnSizes(String size, long bytes) throws Exception {
+        assertThat(Options.of(Map.of(Flag.MEMORY_BUDGET, size)).get(Flag.MEMORY_BUDGET))
+                .isEqualTo(Long.toString(bytes));
+        assertThat(launch(Map.of("ETCD_MEMORY_BUDGET", size)))
+                .isEqualTo(launch(Map.of("ETCD_MEMORY_BUDGET", Long.toString(bytes))));
+        assertThat(launch(Map.of("METASTORE_HEAP", size))).contains(" -Xmx" + (bytes >> 20) + "m ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lots", "1,5G", "1.5", "-1G", "1.2.3G", "512Mbit", "09G", "99999999999T", "*"})
+    void invalidSizeIsRefusedByName(String size) throws Exception {
+        String error = ": expected a size such as 512MiB or 2GB, found " + size + "\n";
+        assertThat(launch(Map.of(), "--memory-budget=" + size)).isEqualTo("metastore: --memory-budget" + error);
+        assertThat(launch(Map.of("METASTORE_HEAP", size))).isEqualTo("metastore: METASTORE_HEAP" + error);
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "memory-budget:\n  268435456\n",
+                "\uFEFFmemory-budget: 256Mi\r\n",
                 "memory-budget: 268_435_456\r\n",
                 "{\"name\":\"a#1\",\"memory-budget\":268435456}",
                 "initial-cluster: memory-budget-test=http://127.0.0.1:2380\nmemory-budget: 0x10000000\n"

@@ -1,7 +1,9 @@
 package io.metastore.internal.remote;
 
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The client address of a member. */
 public record Endpoint(String host, int port, boolean tls) {
@@ -14,22 +16,44 @@ public record Endpoint(String host, int port, boolean tls) {
      * @throws IllegalArgumentException if the text is malformed, or would bypass the configured TLS
      */
     public static Endpoint parse(String text, boolean requiresTls) {
-        if (text.contains("@")) { // the message must not repeat a password
-            throw new IllegalArgumentException("an endpoint must not contain credentials");
-        }
-        Matcher url = Pattern.compile("(?:(https?)://)?([\\w.-]+|\\[[\\p{XDigit}:.]+])(?::(\\d{1,5}))?/?")
+        rejectCredentials(text);
+        Matcher url = Pattern.compile("(?i)(?:(https?)://)?([\\w.-]+|\\[[\\p{XDigit}:.]+])(?::(\\d{1,5}))?/?")
                 .matcher(text.strip());
         if (!url.matches()) {
-            throw new IllegalArgumentException("expected an endpoint such as http://host:2379, found \"" + text + "\"");
+            throw malformed(text);
         }
-        if (requiresTls && "http".equals(url.group(1))) {
+        if (requiresTls && "http".equalsIgnoreCase(url.group(1))) {
             throw new IllegalArgumentException("TLS is configured, but this endpoint is not https: " + text);
         }
         int port = url.group(3) == null ? DEFAULT_PORT : Integer.parseInt(url.group(3));
         if (port == 0 || port > 0xffff) {
             throw new IllegalArgumentException("the port of the endpoint is out of range: " + text);
         }
-        return new Endpoint(url.group(2), port, requiresTls || "https".equals(url.group(1)));
+        return new Endpoint(url.group(2), port, requiresTls || "https".equalsIgnoreCase(url.group(1)));
+    }
+
+    /** Parses comma-separated endpoints as {@link #parse} does. It skips empty items, but requires at least one endpoint. */
+    public static List<Endpoint> parseList(String list, boolean requiresTls) {
+        rejectCredentials(list); // before splitting, because a password may contain a comma
+        List<Endpoint> endpoints = Stream.of(list.split(","))
+                .filter(text -> !text.isBlank())
+                .map(text -> parse(text, requiresTls))
+                .distinct()
+                .toList();
+        if (endpoints.isEmpty()) {
+            throw malformed(list);
+        }
+        return endpoints;
+    }
+
+    private static void rejectCredentials(String text) {
+        if (text.contains("@")) { // the message must not repeat a password
+            throw new IllegalArgumentException("an endpoint must not contain credentials");
+        }
+    }
+
+    private static IllegalArgumentException malformed(String text) {
+        return new IllegalArgumentException("expected an endpoint such as http://host:2379, found \"" + text + "\"");
     }
 
     @Override

@@ -85,7 +85,7 @@ public final class Arguments {
             settings.set(name, value);
             return;
         }
-        Optional<String> problem = kind.problemWith(value);
+        Optional<String> problem = kind.problemWith(name, value);
         if (problem.isPresent()) {
             throw new UsageException(
                     kind == FlagKind.BOOL

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Keys are flag names, except inside the blocks {@code client-transport-security}, {@code peer-transport-security},
  * {@code socket-options} and {@code discovery-config}. Types are strict, as in etcd: a number in place of a string is
- * an error. Durations are integer nanoseconds or strings such as {@code 10m}.
+ * an error. Durations are integer nanoseconds or strings such as {@code 10m}, and sizes may have a unit.
  *
  * <p>An unknown key only logs a warning, because etcd ignores it and its own sample file has such keys. An unknown key
  * in a security block, or a security flag outside its block, is rejected: ignoring it would weaken security.
@@ -265,7 +265,7 @@ final class ConfigFile {
         if (value == null) {
             return Optional.empty();
         }
-        if (list) {
+        if (list || (value instanceof List && (kind == FlagKind.URLS || key.equals(Flag.STANDBY_OF.flagName())))) {
             return listAsText(key, value);
         }
         Optional<String> text =
@@ -275,13 +275,23 @@ final class ConfigFile {
                                 ? Optional.of(value.toString())
                                 : mismatch(key, "a quoted string", value);
                     case BOOL -> asBoolean(value).map(String::valueOf).or(() -> mismatch(key, "true or false", value));
-                    case INT, UINT ->
-                        wholeNumber(value).map(BigInteger::toString).or(() -> mismatch(key, "an integer", value));
+                    case INT, UINT -> integerAsText(key, value);
                     case DURATION -> durationAsText(key, value);
                 };
-        Optional<String> problem = text.filter(given -> !given.isEmpty()).flatMap(kind::problemWith);
+        Optional<String> problem =
+                text.filter(given -> !given.isEmpty()).flatMap(given -> kind.problemWith(key, given));
         problem.ifPresent(wrong -> problems.add("%s: %s: %s".formatted(key, wrong, value)));
         return problem.isPresent() ? Optional.empty() : text;
+    }
+
+    private Optional<String> integerAsText(String key, Object value) {
+        boolean isSize = Sizes.isSize(key);
+        if (isSize && value instanceof String text && !text.isEmpty()) {
+            return Optional.of(text);
+        }
+        return wholeNumber(value)
+                .map(BigInteger::toString)
+                .or(() -> mismatch(key, isSize ? Sizes.EXPECTED : "an integer", value));
     }
 
     private Optional<String> durationAsText(String key, Object value) {

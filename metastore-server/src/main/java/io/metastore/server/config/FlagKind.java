@@ -39,7 +39,15 @@ public enum FlagKind {
     private static final Map<String, Integer> BASES = Map.of("hex", 16, "binary", 2, "octal", 8, "decimal", 10);
 
     /** Returns the error message for an invalid value, or empty. */
-    Optional<String> problemWith(String text) {
+    Optional<String> problemWith(String flagName, String text) {
+        if (Sizes.isSize(flagName)) {
+            return problemWith(Sizes.forFlag(flagName, text))
+                    .map(problem -> problem.equals(SYNTAX) ? SYNTAX + ": expected " + Sizes.EXPECTED : problem);
+        }
+        return problemWith(text);
+    }
+
+    private Optional<String> problemWith(String text) {
         return switch (this) {
             case TEXT, LIST -> Optional.empty();
             case URLS -> Urls.problemWith(text);
@@ -57,11 +65,13 @@ public enum FlagKind {
         };
     }
 
-    /** Normalizes Go-specific syntax: converts numbers to decimal and drops a leading plus sign. */
-    String plain(String text) {
+    /** Converts numbers and sizes to decimal, and normalizes durations and URL lists. An invalid value stays invalid. */
+    String plain(String flagName, String value) {
+        String text = Sizes.isSize(flagName) ? Sizes.forFlag(flagName, value) : value;
         return switch (this) {
             case INT, UINT -> numberIn(text).map(BigInteger::toString).orElse(text);
             case DURATION -> text.startsWith("+") ? text.substring(1) : text;
+            case URLS -> String.join(",", Urls.split(text));
             default -> text;
         };
     }

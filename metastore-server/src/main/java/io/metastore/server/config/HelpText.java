@@ -24,7 +24,7 @@ public final class HelpText {
               metastore snapshot save | status | restore
                 Save, inspect or restore a backup. Use -h for options.
 
-              metastore backup list | verify | deletes | export | restore
+              metastore backup list | verify | deletes | undo | export | restore
                 Inspect a continuous backup, or restore a revision or time. Use -h for options.
 
               metastore standby status | promote
@@ -49,6 +49,8 @@ public final class HelpText {
     /** All flags in etcd's groups, each with its default. */
     public static String full() {
         StringBuilder text = new StringBuilder(SHORT);
+        text.append(
+                "\nSizes may have a unit: 512MiB, 512Mi and 512M are powers of 1024, and 512MB is a power of 1000.\n");
         for (FlagGroup group : FlagGroup.values()) {
             if (group == FlagGroup.START) {
                 continue;

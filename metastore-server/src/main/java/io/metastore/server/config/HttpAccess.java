@@ -1,7 +1,7 @@
 package io.metastore.server.config;
 
-import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Access control for HTTP requests on client ports.
@@ -43,6 +43,8 @@ public record HttpAccess(
     }
 
     private static Set<String> names(String list) {
-        return list.isEmpty() ? Set.of() : Set.copyOf(List.of(list.split(",")));
+        return list.isEmpty()
+                ? Set.of()
+                : Set.copyOf(Stream.of(list.split(",")).map(String::strip).toList());
     }
 }

@@ -100,7 +100,7 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
     static InitialCluster parse(String list, String token, List<String> problems) {
         Map<String, List<URI>> members = new LinkedHashMap<>();
         for (String entry : list.split(",", -1)) {
-            if (entry.isEmpty()) {
+            if (entry.isBlank()) {
                 continue; // As in etcd: templates emit a trailing comma.
             }
             int equals = entry.indexOf('=');

@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +33,7 @@ public record LogRotation(long maxBytes, int maxAgeDays, int maxBackups, boolean
             return Optional.empty();
         }
         int before = problems.size();
-        long megabytes = number(keys.get("maxsize"), "maxsize", problems);
+        long megabytes = number(inMebibytes(keys.get("maxsize")), "maxsize", problems);
         LogRotation rotation = new LogRotation(
                 (megabytes == 0 ? DEFAULT_MEGABYTES : megabytes) << 20,
                 (int) number(keys.get("maxage"), "maxage", problems),
@@ -40,6 +41,14 @@ public record LogRotation(long maxBytes, int maxAgeDays, int maxBackups, boolean
                 bool(keys.get("localtime"), "localtime", problems),
                 bool(keys.get("compress"), "compress", problems));
         return problems.size() == before ? Optional.of(rotation) : Optional.empty();
+    }
+
+    /** Converts a string such as {@code "1GiB"}, and returns any other value unchanged. */
+    private static @Nullable Object inMebibytes(@Nullable Object value) {
+        return Sizes.parse(String.valueOf(value), Sizes.MIB)
+                .filter(size -> size.bitLength() < Integer.SIZE)
+                .<Object>map(BigInteger::intValue)
+                .orElse(value);
     }
 
     private static long number(@Nullable Object value, String key, List<String> problems) {

@@ -52,7 +52,8 @@ public final class Options {
 
     public static Options of(Map<Flag, String> values) {
         Map<Flag, String> copy = new EnumMap<>(Flag.class);
-        copy.putAll(values);
+        values.forEach((flag, value) ->
+                copy.put(flag, Sizes.isSize(flag.flagName()) ? Sizes.forFlag(flag.flagName(), value) : value));
         return new Options(copy, Set.of(), List.of(), Optional.empty(), true);
     }
 
@@ -107,7 +108,7 @@ public final class Options {
                 settings.warn("unrecognized environment variable " + name);
                 continue;
             }
-            Optional<String> problem = kind.get().problemWith(value);
+            Optional<String> problem = kind.get().problemWith(flagName, value);
             if (flag.isEmpty() && (problem.isPresent() || isSuperseded(flagName, settings))) {
                 // etcd 3.7 does not read the variables of deprecated flags, so they must not prevent a start.
                 settings.warn("ignoring deprecated environment variable %s: %s"

@@ -33,14 +33,14 @@ final class Settings {
         }
         Optional<Flag> flag = Flag.named(name);
         if (flag.isPresent()) {
-            values.put(flag.get(), flag.get().kind().plain(value));
+            values.put(flag.get(), flag.get().kind().plain(name, value));
             return;
         }
         DeprecatedFlags.Meaning meaning = DeprecatedFlags.of(name).orElseThrow();
         if (meaning instanceof DeprecatedFlags.Meaning.Renamed renamed) {
             warnings.add("--%s was renamed to --%s in etcd 3.6"
                     .formatted(name, renamed.flag().flagName()));
-            values.put(renamed.flag(), renamed.flag().kind().plain(value));
+            values.put(renamed.flag(), renamed.flag().kind().plain(name, value));
         } else if (meaning instanceof DeprecatedFlags.Meaning.Gated gated) {
             String gate = gated.gate().gateName() + "=" + value;
             warnings.add("--%s was replaced by --feature-gates=%s in etcd 3.6".formatted(name, gate));

@@ -41,13 +41,8 @@ public record StandbyConfig(
         Optional<Path> certificate = path(typed, Flag.STANDBY_CERT);
         List<String> endpoints = new ArrayList<>();
         try {
-            if (listed.contains("@")) { // before splitting, because a password may contain a comma
-                throw new IllegalArgumentException("an endpoint must not contain credentials");
-            }
-            for (String endpoint : listed.split(",", -1)) {
-                endpoints.add(Endpoint.parse(endpoint, trustedCa.isPresent() || certificate.isPresent())
-                        .toString());
-            }
+            Endpoint.parseList(listed, trustedCa.isPresent() || certificate.isPresent())
+                    .forEach(endpoint -> endpoints.add(endpoint.toString()));
         } catch (IllegalArgumentException invalid) {
             typed.problems().add("--standby-of: " + invalid.getMessage());
         }

@@ -49,7 +49,8 @@ record TypedOptions(Options options, List<String> problems) {
             problems.add(
                     String.format(Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, min, max));
         } catch (NumberFormatException notANumber) {
-            problems.add("--%s: not an integer: %s".formatted(flag.flagName(), text));
+            String expected = Sizes.isSize(flag.flagName()) ? Sizes.EXPECTED : "an integer";
+            problems.add("--%s: not %s: %s".formatted(flag.flagName(), expected, text));
         }
         return Math.max(min, 1);
     }

@@ -10,6 +10,7 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -32,22 +33,42 @@ public final class Urls {
 
     private static List<URI> parse(String flag, String list, boolean files, List<String> problems) {
         List<URI> urls = new ArrayList<>();
-        for (String text : list.split(",", -1)) {
+        for (String text : split(list)) {
             Optional<String> problem = problemWith(text, files);
             if (problem.isPresent()) {
                 problems.add("--%s: %s".formatted(flag, problem.get()));
             } else {
-                urls.add(URI.create(text.trim()));
+                urls.add(URI.create(text));
             }
         }
         return urls;
+    }
+
+    /**
+     * Splits a list into URLs with a lower-case scheme. Drops spaces, empty items and a slash after the port. A list
+     * without any URL is returned as its only item, so that it is rejected instead of turning a listener off.
+     */
+    public static List<String> split(String list) {
+        List<String> urls = Stream.of(list.split(","))
+                .map(String::strip)
+                .filter(url -> !url.isEmpty())
+                .map(Urls::normalize)
+                .toList();
+        return urls.isEmpty() ? List.of(list) : urls;
+    }
+
+    private static String normalize(String text) {
+        int schemeEnd = Math.max(0, text.indexOf("://"));
+        String url = text.substring(0, schemeEnd).toLowerCase(Locale.ROOT) + text.substring(schemeEnd);
+        boolean emptyPath = url.startsWith("http") && url.indexOf('/', schemeEnd + "://".length()) == url.length() - 1;
+        return emptyPath ? url.substring(0, url.length() - 1) : url;
     }
 
     /** Returns the first error in a possibly empty list of client or peer URLs. */
     public static Optional<String> problemWith(String list) {
         return list.isEmpty()
                 ? Optional.empty()
-                : Stream.of(list.split(",", -1))
+                : split(list).stream()
                         .flatMap(text -> problemWith(text, true).stream())
                         .findFirst();
     }
@@ -55,7 +76,7 @@ public final class Urls {
     private static Optional<String> problemWith(String text, boolean files) {
         URI url;
         try {
-            url = new URI(text.trim());
+            url = new URI(text);
         } catch (URISyntaxException malformed) {
             // For 127.0.0.1:2379, Java's message would complain that a scheme starts with a digit.
             return Optional.of(text.contains("://") ? String.valueOf(malformed.getMessage()) : noScheme(text, files));

@@ -106,6 +106,12 @@ public final class CallException extends RuntimeException {
         };
     }
 
+    /** Whether the server lacks the method, or does not speak gRPC. */
+    public boolean isForeign() {
+        return status.getCode() == Status.Code.UNIMPLEMENTED
+                || (!isTransient() && String.valueOf(status.getDescription()).contains("HTTP status code"));
+    }
+
     boolean isServerTimeout() {
         return isAny(EtcdError.TIMEOUT, EtcdError.TIMEOUT_CONNECTION_LOST, EtcdError.TIMEOUT_WAIT_APPLIED_INDEX);
     }

@@ -2,18 +2,20 @@ package io.metastore.internal.remote;
 
 import com.google.common.collect.Comparators;
 import io.grpc.ManagedChannel;
-import io.metastore.internal.remote.CallException.Stage;
-import io.metastore.internal.remote.Connection.Health;
-import io.metastore.internal.remote.Connection.State;
+import io.metastore.internal.remote.Health.State;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.StringJoiner;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,21 +24,26 @@ import org.slf4j.LoggerFactory;
  * Routes all calls to one member for as long as it is healthy. Thread-safe.
  *
  * <p>The router probes that member every second, and after a failed call. While the member is unhealthy, a search dials all
- * endpoints again and adopts the first healthy one. Every attempt uses a new channel, which resolves the name again and can
- * reach another member through a load balancer. Closing the old channel moves its streams and pending reads.
+ * addresses of all endpoints again and adopts the first healthy one. Every attempt uses a new channel, which can reach another
+ * member through a load balancer. Closing the old channel moves its streams and pending reads.
  */
 public final class FailoverRouter implements Router, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FailoverRouter.class);
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+    /** Calls to a member that is unreachable for this long fail, even if there is no other member. */
+    private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
+
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final int MAX_DRAIN_PROBES = 10;
 
-    private final List<Endpoint> endpoints;
+    private final List<Endpoint> configured;
     private final Dialer dialer;
     private final ScheduledExecutorService timer;
-    private final Map<Endpoint, Health> problems = new ConcurrentHashMap<>();
+    private final DialProblems problems = new DialProblems();
+    private final CallLimiter limiter = new CallLimiter();
+    private volatile List<Endpoint> discovered = List.of();
+    private volatile Connectivity connectivity = Connectivity.CONNECTING;
+    private volatile Runnable onConnectivityChange = () -> {};
     /** The current connection, unless it is unreachable. */
     private volatile @Nullable Connection usable;
 
@@ -45,11 +52,14 @@ public final class FailoverRouter implements Router, AutoCloseable {
     // Confined to the timer.
     private @Nullable Connection current;
     private @Nullable Search search;
-    private @Nullable ScheduledFuture<?> nextProbe;
+    private @Nullable Future<?> nextProbe;
+    private boolean suspected;
+    private long reachedNanos;
+    private long discoveredClusterId;
 
-    private FailoverRouter(List<Endpoint> endpoints, ClientTls tls, ScheduledExecutorService timer) {
-        this.endpoints = endpoints.stream().distinct().toList();
-        this.dialer = new Dialer(tls);
+    private FailoverRouter(List<Endpoint> endpoints, Dialer dialer, ScheduledExecutorService timer) {
+        this.configured = endpoints.stream().distinct().toList();
+        this.dialer = dialer;
         this.timer = timer;
     }
 
@@ -60,13 +70,19 @@ public final class FailoverRouter implements Router, AutoCloseable {
      * @throws IllegalArgumentException if there is no endpoint, or the TLS files are unusable
      */
     public static FailoverRouter start(List<Endpoint> endpoints, ClientTls tls, ScheduledExecutorService timer) {
+        return start(endpoints, tls, null, timer);
+    }
+
+    /** Verifies certificates against {@code serverName}, unless that is null, instead of each endpoint's host. */
+    public static FailoverRouter start(
+            List<Endpoint> endpoints, ClientTls tls, @Nullable String serverName, ScheduledExecutorService timer) {
         if (endpoints.isEmpty()) {
             throw new IllegalArgumentException("a client needs at least one endpoint");
         }
         if (endpoints.stream().anyMatch(Endpoint::tls)) {
             tls.context();
         }
-        FailoverRouter router = new FailoverRouter(endpoints, tls, timer);
+        FailoverRouter router = new FailoverRouter(endpoints, new Dialer(tls, serverName), timer);
         router.execute(() -> router.searchFrom(0));
         return router;
     }
@@ -80,19 +96,54 @@ public final class FailoverRouter implements Router, AutoCloseable {
         if (connection != null) {
             return connection;
         }
-        StringJoiner message = new StringJoiner("; ", "no member is reachable: ", "");
-        boolean allMisconfigured = true;
-        for (Endpoint endpoint : endpoints) {
-            Health health = problems.getOrDefault(endpoint, new Health(State.UNREACHABLE, "connecting"));
-            message.add(endpoint + ": " + health.reason());
-            allMisconfigured &= health.state() == State.MISCONFIGURED;
+        throw problems.toException(endpoints());
+    }
+
+    private List<Endpoint> endpoints() {
+        return Stream.concat(configured.stream(), discovered.stream()).toList();
+    }
+
+    /** Sets the endpoints that a search tries after the configured ones. It uses them only if they belong to this cluster. */
+    public void setDiscovered(List<Endpoint> endpoints, long clusterId) {
+        execute(() -> {
+            discovered = endpoints.stream()
+                    .distinct()
+                    .filter(endpoint -> !configured.contains(endpoint))
+                    .toList();
+            discoveredClusterId = clusterId;
+        });
+    }
+
+    @Override
+    public CallLimiter limiter() {
+        return limiter;
+    }
+
+    @Override
+    public Connectivity connectivity() {
+        return connectivity;
+    }
+
+    /** Sets the only listener. It runs on the timer, and must not block. */
+    public void onConnectivityChange(Runnable listener) {
+        onConnectivityChange = listener;
+    }
+
+    private void publishConnectivity() {
+        Connectivity before = connectivity;
+        if (usable != null) {
+            connectivity = search == null ? Connectivity.CONNECTED : Connectivity.DEGRADED;
+        } else if (before != Connectivity.CONNECTING || problems.haveAllFailed(configured)) {
+            connectivity = Connectivity.DISCONNECTED;
         }
-        throw CallException.unavailable(message.toString(), allMisconfigured ? Stage.UNROUTABLE : Stage.NOT_SENT);
+        if (connectivity != before) {
+            onConnectivityChange.run();
+        }
     }
 
     /** Whether any endpoint is unusable because of this client's settings, such as its certificate. */
     public boolean hasMisconfiguredEndpoint() {
-        return problems.values().stream().anyMatch(health -> health.state() == State.MISCONFIGURED);
+        return problems.isAnyMisconfigured();
     }
 
     @Override
@@ -102,14 +153,32 @@ public final class FailoverRouter implements Router, AutoCloseable {
 
     @Override
     public void forEachMember(Consumer<Router> action) {
-        for (Endpoint endpoint : endpoints) {
-            ManagedChannel channel = dialer.open(endpoint);
-            Route route = () -> channel;
+        for (Endpoint endpoint : configured) {
+            List<Address> addresses;
             try {
-                action.accept(() -> route);
-            } finally {
-                channel.shutdownNow();
+                addresses = dialer.resolve(endpoint).join();
+            } catch (CompletionException unresolved) {
+                action.accept(() -> {
+                    throw CallException.from(unresolved);
+                });
+                continue;
             }
+            // A member with both an IPv4 and an IPv6 address may listen on only one.
+            Connection used = usable;
+            Address sample = used != null && addresses.stream().anyMatch(used.address()::hasFamilyOf)
+                    ? used.address()
+                    : addresses.get(0);
+            addresses.stream().filter(sample::hasFamilyOf).forEach(address -> withMember(address, action));
+        }
+    }
+
+    private void withMember(Address address, Consumer<Router> action) {
+        ManagedChannel channel = dialer.open(address, new SocketMeter());
+        Route route = () -> channel;
+        try {
+            action.accept(() -> route);
+        } finally {
+            channel.shutdownNow();
         }
     }
 
@@ -117,18 +186,17 @@ public final class FailoverRouter implements Router, AutoCloseable {
         if (nextProbe != null) {
             nextProbe.cancel(false);
         }
+        suspected = delay.isZero();
         nextProbe = schedule(delay, () -> {
             nextProbe = null;
-            connection.probe(PROBE_TIMEOUT).thenAcceptAsync(health -> onHealth(connection, health), this::execute);
+            connection.prober().probe().thenAccept(health -> onHealth(connection, health));
         });
     }
 
     private void suspect(Connection connection) {
         execute(() -> {
-            if (connection.equals(current)
-                    && search == null
-                    && nextProbe != null
-                    && nextProbe.getDelay(TimeUnit.NANOSECONDS) > 0) {
+            connection.prober().forgetIdentity();
+            if (connection.equals(current) && search == null && nextProbe != null && !suspected) {
                 probeAfter(Duration.ZERO, connection);
             }
         });
@@ -138,41 +206,51 @@ public final class FailoverRouter implements Router, AutoCloseable {
         if (!connection.equals(current)) {
             return;
         }
+        usable = health.responds() ? connection : null;
+        if (health.responds()) {
+            reachedNanos = System.nanoTime();
+            limiter.setMaxStreams(connection.maxStreams());
+        }
         if (health.state() == State.HEALTHY) {
-            usable = connection;
             search = null;
             problems.clear();
-            probeAfter(PROBE_INTERVAL, connection);
-            return;
+        } else {
+            connection.prober().forgetIdentity();
+            problems.report(connection.address(), health);
+            if (search == null) {
+                searchFrom(configured.indexOf(connection.address().endpoint()) + 1);
+            }
         }
-        report(connection.endpoint(), health);
-        usable = health.state() == State.DEGRADED ? connection : null;
-        if (search == null) {
-            searchFrom(endpoints.indexOf(connection.endpoint()) + 1);
-        }
-        probeAfter(PAUSE, connection);
-    }
-
-    private void report(Endpoint endpoint, Health health) {
-        Health before = problems.put(endpoint, health);
-        if (before == null || before.state() != health.state()) {
-            LOG.warn("member is unavailable endpoint={} reason={}", endpoint, health.reason());
+        publishConnectivity();
+        if (usable == null && System.nanoTime() - reachedNanos > MAX_SILENCE.toNanos()) {
+            current = null;
+            connection.channel().shutdownNow();
+        } else {
+            probeAfter(search == null ? PROBE_INTERVAL : PAUSE, connection);
         }
     }
 
     private void searchFrom(int first) {
         Search started = new Search();
         search = started;
-        for (int i = 0; i < endpoints.size(); i++) {
-            Endpoint endpoint = endpoints.get((first + i) % endpoints.size());
-            schedule(PAUSE.multipliedBy(2L * i), () -> started.dial(endpoint, PAUSE));
+        List<Endpoint> order = new ArrayList<>(configured);
+        Collections.rotate(order, -first);
+        order.addAll(discovered);
+        stagger(order, endpoint -> started.visit(endpoint, PAUSE));
+    }
+
+    /** Gives each target a head start on the next, so that a healthy first one is the only one that is dialed. */
+    private <T> void stagger(List<T> targets, Consumer<T> action) {
+        for (int i = 0; i < targets.size(); i++) {
+            T target = targets.get(i);
+            schedule(PAUSE.multipliedBy(2L * i), () -> action.accept(target));
         }
     }
 
     private void adopt(Connection connection, Health health) {
         Connection old = current;
         current = connection;
-        LOG.info("connected endpoint={}", connection.endpoint());
+        LOG.info("connected endpoint={}", connection.address());
         onHealth(connection, health);
         if (old != null) {
             drain(old, MAX_DRAIN_PROBES);
@@ -181,7 +259,7 @@ public final class FailoverRouter implements Router, AutoCloseable {
 
     /** Closing makes the outcome of pending writes unknown, so a member that was only slow gets time to complete them. */
     private void drain(Connection old, int probesLeft) {
-        old.probe(PROBE_TIMEOUT).thenAccept(health -> {
+        old.prober().probe().thenAccept(health -> {
             if (health.state() == State.HEALTHY && probesLeft > 1) {
                 schedule(PROBE_INTERVAL, () -> drain(old, probesLeft - 1));
             } else {
@@ -194,13 +272,15 @@ public final class FailoverRouter implements Router, AutoCloseable {
         schedule(Duration.ZERO, task);
     }
 
-    private @Nullable ScheduledFuture<?> schedule(Duration delay, Runnable task) {
+    private Future<?> schedule(Duration delay, Runnable task) {
         Runnable unlessClosed = () -> {
             if (!closed) {
                 task.run();
             }
         };
-        return closed ? null : timer.schedule(unlessClosed, delay.toNanos(), TimeUnit.NANOSECONDS);
+        return closed
+                ? CompletableFuture.completedFuture(null)
+                : timer.schedule(unlessClosed, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -209,23 +289,54 @@ public final class FailoverRouter implements Router, AutoCloseable {
         dialer.close();
     }
 
-    /** Dials each endpoint independently, so that a silent one delays no other. */
+    /** Dials each address independently, so that a silent one delays no other. */
     private final class Search {
-        void dial(Endpoint endpoint, Duration backoff) {
+        private final Set<Address> dialing = new HashSet<>();
+
+        void visit(Endpoint endpoint, Duration backoff) {
+            if (!equals(search)) {
+                return;
+            }
+            dialer.resolve(endpoint)
+                    .whenCompleteAsync(
+                            (addresses, failure) -> {
+                                if (!equals(search)) {
+                                    return;
+                                }
+                                if (failure == null) {
+                                    problems.resolved(endpoint, addresses);
+                                    stagger(
+                                            addresses.stream()
+                                                    .filter(dialing::add)
+                                                    .toList(),
+                                            this::dial);
+                                } else {
+                                    problems.unresolved(endpoint, CallException.from(failure));
+                                    publishConnectivity();
+                                }
+                                schedule(
+                                        backoff,
+                                        () -> visit(
+                                                endpoint, Comparators.min(backoff.multipliedBy(2), PROBE_INTERVAL)));
+                            },
+                            FailoverRouter.this::execute);
+        }
+
+        private void dial(Address address) {
             if (!equals(search)) {
                 return;
             }
             try {
-                Connection candidate = new Connection(endpoint, dialer.open(endpoint), FailoverRouter.this::suspect);
-                candidate
-                        .probe(CONNECT_TIMEOUT)
-                        .thenAcceptAsync(health -> consider(candidate, health, backoff), FailoverRouter.this::execute);
+                long clusterId = configured.contains(address.endpoint()) ? 0 : discoveredClusterId;
+                Connection candidate = new Connection(
+                        address, clusterId, dialer, FailoverRouter.this::schedule, FailoverRouter.this::suspect);
+                candidate.prober().probe().thenAccept(health -> consider(candidate, health));
             } catch (CallException unusable) {
-                retry(endpoint, new Health(State.MISCONFIGURED, String.valueOf(unusable.getMessage())), backoff);
+                dialed(address, new Health(State.MISCONFIGURED, String.valueOf(unusable.getMessage())));
             }
         }
 
-        private void consider(Connection candidate, Health health, Duration backoff) {
+        private void consider(Connection candidate, Health health) {
             // A degraded member is better than none, because it can still report its status.
             boolean isBetter = health.state() == State.HEALTHY || (health.state() == State.DEGRADED && usable == null);
             if (equals(search) && isBetter) {
@@ -233,13 +344,14 @@ public final class FailoverRouter implements Router, AutoCloseable {
             } else {
                 candidate.channel().shutdownNow();
             }
-            retry(candidate.endpoint(), health, backoff);
+            dialed(candidate.address(), health);
         }
 
-        private void retry(Endpoint endpoint, Health health, Duration backoff) {
+        private void dialed(Address address, Health health) {
+            dialing.remove(address);
             if (equals(search)) {
-                report(endpoint, health);
-                schedule(backoff, () -> dial(endpoint, Comparators.min(backoff.multipliedBy(2), PROBE_INTERVAL)));
+                problems.report(address, health);
+                publishConnectivity();
             }
         }
     }

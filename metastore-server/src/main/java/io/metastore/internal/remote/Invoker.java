@@ -1,6 +1,7 @@
 package io.metastore.internal.remote;
 
 import io.grpc.MethodDescriptor;
+import io.metastore.api.EtcdError;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -14,19 +15,38 @@ import org.jspecify.annotations.Nullable;
  * @param timeout covers a call with its login and all its attempts
  */
 public record Invoker(
-        Router router, CallTimer timer, @Nullable Login login, Duration timeout) {
+        Router router,
+        CallTimer timer,
+        @Nullable Login login,
+        Duration timeout,
+        boolean requiresLeader,
+        boolean waitsWhileReceiving) {
     private static final CompletableFuture<String> ANONYMOUS = CompletableFuture.completedFuture(Login.NO_TOKEN);
 
+    public Invoker(Router router, CallTimer timer, @Nullable Login login, Duration timeout) {
+        this(router, timer, login, timeout, true, false);
+    }
+
+    /** Lets a member without a leader serve the calls. */
+    public Invoker withoutLeader() {
+        return new Invoker(router, timer, login, timeout, false, waitsWhileReceiving);
+    }
+
+    /** Restarts a call's timeout while data arrives on its connection, because its response may be queued after that data. */
+    public Invoker whileReceiving() {
+        return new Invoker(router, timer, login, timeout, requiresLeader, true);
+    }
+
     public Invoker withRouter(Router other) {
-        return new Invoker(other, timer, login, timeout);
+        return new Invoker(other, timer, login, timeout, requiresLeader, waitsWhileReceiving);
     }
 
     public Invoker withLogin(@Nullable Login other) {
-        return new Invoker(router, timer, other, timeout);
+        return new Invoker(router, timer, other, timeout, requiresLeader, waitsWhileReceiving);
     }
 
     public Invoker withTimeout(Duration other) {
-        return new Invoker(router, timer, login, other);
+        return new Invoker(router, timer, login, other, requiresLeader, waitsWhileReceiving);
     }
 
     /** Sends one request and returns the first response. Never repeats a write that may have been applied. */
@@ -40,7 +60,11 @@ public record Invoker(
 
     /** Discards the token if a new login can cure the failure, and returns whether it can. */
     public boolean discardIfStale(CompletableFuture<String> token, CallException failure) {
-        if (login == null || !failure.needsLogin()) {
+        // If auth was enabled after the login, the member takes the name in the client's certificate as the user.
+        boolean lackedToken = failure.error() == EtcdError.PERMISSION_DENIED
+                && !token.isCompletedExceptionally()
+                && Login.NO_TOKEN.equals(token.getNow(null));
+        if (login == null || !(failure.needsLogin() || lackedToken)) {
             return false;
         }
         login.invalidate(token);

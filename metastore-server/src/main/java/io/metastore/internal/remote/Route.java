@@ -1,6 +1,8 @@
 package io.metastore.internal.remote;
 
 import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import org.jspecify.annotations.Nullable;
 
 /** The channel to one member. Calls report their progress, from which a {@link Router} can judge the member's health. */
 public interface Route {
@@ -13,4 +15,14 @@ public interface Route {
 
     /** Reports a transient failure other than a timeout. */
     default void onFailure() {}
+
+    /** Returns the bytes received on the connection so far, or 0 if they are not counted. */
+    default long receivedBytes() {
+        return 0;
+    }
+
+    /** Opens another connection to the same address, which the caller must shut down. Returns null in process. */
+    default @Nullable ManagedChannel openSpareChannel() {
+        return null;
+    }
 }

@@ -1,6 +1,7 @@
 package io.metastore.internal.remote;
 
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Selects the member for each call. */
 public interface Router {
@@ -19,5 +20,14 @@ public interface Router {
     /** Passes a router for each known member to {@code action}, in turn. It is valid only during that call. */
     default void forEachMember(Consumer<Router> action) {
         action.accept(this);
+    }
+
+    /** Returns the bound on the calls in flight, or null if there is none. */
+    default @Nullable CallLimiter limiter() {
+        return null;
+    }
+
+    default Connectivity connectivity() {
+        return Connectivity.CONNECTED;
     }
 }

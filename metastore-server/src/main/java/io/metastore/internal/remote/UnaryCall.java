@@ -1,6 +1,7 @@
 package io.metastore.internal.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -9,6 +10,9 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.AuthenticateRequest;
+import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.internal.remote.CallException.Stage;
 import java.time.Duration;
@@ -20,6 +24,10 @@ import org.jspecify.annotations.Nullable;
 final class UnaryCall<Q, R> {
     private static final int MAX_IMMEDIATE_RETRIES = 2;
     private static final long MAX_PAUSE_MILLIS = 200;
+    /** An estimate of the heap that a call takes besides its request. */
+    private static final int CALL_BYTES = 512;
+    /** Bounds the wait for a lost response on a connection that stays busy. */
+    private static final int MAX_TIMEOUT_RESTARTS = 60;
 
     private final Invoker invoker;
     private final MethodDescriptor<Q, R> method;
@@ -46,12 +54,56 @@ final class UnaryCall<Q, R> {
     }
 
     CompletableFuture<R> start() {
-        attempt();
+        // Admitted calls wait for a login, and the status must be available while they wait for a leader.
+        CallLimiter limiter = request instanceof AuthenticateRequest || request instanceof StatusRequest
+                ? null
+                : invoker.router().limiter();
+        try {
+            if (limiter == null || limiter.acquire(this)) {
+                attempt();
+            }
+        } catch (CallException queueFull) {
+            return CompletableFuture.failedFuture(queueFull);
+        }
         if (!response.isDone()) { // a cached in-process read needs no timer
-            Future<?> timeout = invoker.timer().schedule(invoker.timeout(), this::expire);
-            response.whenComplete((value, failure) -> timeout.cancel(false));
+            startTimeout(invoker.waitsWhileReceiving() ? MAX_TIMEOUT_RESTARTS : 0);
+        }
+        if (limiter != null) {
+            response.whenComplete((value, failure) -> limiter.release(this));
         }
         return response;
+    }
+
+    long bytes() {
+        return CALL_BYTES + (request instanceof MessageLite message ? message.getSerializedSize() : 0L);
+    }
+
+    /** Closing a lock must not wait for a burst of other calls. */
+    boolean isUrgent() {
+        return request instanceof LeaseRevokeRequest;
+    }
+
+    private void startTimeout(int restartsLeft) {
+        long before = restartsLeft == 0 ? 0 : receivedBytes();
+        Future<?> timeout = invoker.timer().schedule(invoker.timeout(), () -> {
+            // The rate excludes the responses to probes.
+            long progress = SocketMeter.MIN_PROGRESS_BYTES
+                    * Math.max(1, invoker.timeout().toSeconds());
+            if (restartsLeft > 0 && receivedBytes() - before >= progress) {
+                startTimeout(restartsLeft - 1);
+            } else {
+                expire();
+            }
+        });
+        response.whenComplete((value, failure) -> timeout.cancel(false));
+    }
+
+    private long receivedBytes() {
+        try {
+            return invoker.router().route().receivedBytes();
+        } catch (CallException disconnected) {
+            return 0;
+        }
     }
 
     void attempt() {
@@ -76,17 +128,29 @@ final class UnaryCall<Q, R> {
             }
             inFlight = attempt;
         }
-        attempt.send(Headers.of(tokenValue, invoker.router().isRemote() && !(request instanceof StatusRequest)));
+        attempt.send(Headers.of(tokenValue, requiresLeader()));
+    }
+
+    private boolean requiresLeader() {
+        return invoker.requiresLeader()
+                && invoker.router().isRemote()
+                && !(request instanceof StatusRequest)
+                && !(request instanceof RangeRequest range && range.getSerializable());
     }
 
     private void retryOrFail(CompletableFuture<String> token, CallException failure) {
         lastFailure = failure;
         boolean isStale = invoker.discardIfStale(token, failure);
-        boolean isSafe = isStale || failure.isUnprocessed() || Idempotence.holdsFor(request);
+        // A member also limits logins after wrong passwords, and retries would prolong that.
+        boolean isShed = failure.error() == EtcdError.TOO_MANY_REQUESTS
+                && failure.stage() == Stage.SENT
+                && !(request instanceof AuthenticateRequest)
+                && Idempotence.isSafeAfterOverload(request);
+        boolean isSafe = isStale || isShed || failure.isUnprocessed() || Idempotence.holdsFor(request);
         boolean now =
                 (isStale || failure.error() == EtcdError.LEADER_CHANGED) && immediateRetries++ < MAX_IMMEDIATE_RETRIES;
         boolean later = invoker.router().isRemote()
-                && (isStale || failure.isTransient())
+                && (isStale || isShed || failure.isTransient())
                 && (failure.stage() == Stage.SENT || failure.stage() == Stage.NOT_SENT);
         if (!isSafe || !(now || later)) {
             response.completeExceptionally(failure);
@@ -122,6 +186,10 @@ final class UnaryCall<Q, R> {
             invoker.router().route();
         } catch (CallException unreachable) {
             return ": " + unreachable.getMessage();
+        }
+        CallLimiter limiter = invoker.router().limiter();
+        if (limiter != null && limiter.isWaiting(this)) {
+            return ": the request was still queued after this client's earlier ones";
         }
         CallException last = lastFailure;
         return last == null ? "" : ": " + last.getMessage();
@@ -182,7 +250,7 @@ final class UnaryCall<Q, R> {
             CallException failure = new CallException(status, sent ? Stage.SENT : Stage.NOT_SENT);
             if (failure.isServerTimeout()) {
                 route.onTimeout(sentNanos);
-            } else if (failure.isTransient()) {
+            } else if (failure.isTransient() || failure.isForeign()) {
                 route.onFailure();
             }
             retryOrFail(token, failure);

@@ -1,0 +1,97 @@
+package io.metastore.internal.remote;
+
+import io.metastore.internal.remote.CallException.Stage;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the unary calls in flight, so that a burst neither overloads the member nor takes the HTTP/2 streams that probes,
+ * watches and renewals need. Further calls wait in order of arrival until their timeout. Thread-safe.
+ */
+public final class CallLimiter {
+    /** Half of the open calls that a member with 256 MiB allows one address. */
+    private static final int MAX_CALLS = 512;
+
+    private static final int RESERVED_STREAMS = 16;
+    private static final long MAX_BYTES = 4 << 20;
+    private static final long MAX_WAITING_BYTES = Runtime.getRuntime().maxMemory() / 2;
+
+    // Guarded by this.
+    private final Set<UnaryCall<?, ?>> urgent = new LinkedHashSet<>();
+    private final Set<UnaryCall<?, ?>> ordinary = new LinkedHashSet<>();
+    private int maxCalls = SocketMeter.USUAL_MAX_STREAMS - RESERVED_STREAMS;
+    private int calls;
+    private long bytes;
+    private long waitingBytes;
+    private boolean admitting;
+
+    CallLimiter() {}
+
+    synchronized void setMaxStreams(int streams) {
+        maxCalls = Math.max(1, Math.min(MAX_CALLS, Math.max(streams / 2, streams - RESERVED_STREAMS)));
+    }
+
+    /**
+     * Returns true if the call may start now. Otherwise the limiter starts it later. Either way, {@link #release} must follow.
+     *
+     * @throws CallException if the queue is full
+     */
+    synchronized boolean acquire(UnaryCall<?, ?> call) {
+        if (waitingBytes == 0 && tryAdmit(call)) {
+            return true;
+        }
+        if (waitingBytes >= MAX_WAITING_BYTES && !call.isUrgent()) {
+            throw CallException.unavailable(
+                    "the requests that wait in this client fill half of the heap", Stage.UNROUTABLE);
+        }
+        (call.isUrgent() ? urgent : ordinary).add(call);
+        waitingBytes += call.bytes();
+        return false;
+    }
+
+    private boolean tryAdmit(UnaryCall<?, ?> call) {
+        if (calls >= maxCalls || bytes >= MAX_BYTES) {
+            return false;
+        }
+        calls++;
+        bytes += call.bytes();
+        return true;
+    }
+
+    synchronized boolean isWaiting(UnaryCall<?, ?> call) {
+        return urgent.contains(call) || ordinary.contains(call);
+    }
+
+    void release(UnaryCall<?, ?> call) {
+        synchronized (this) {
+            if (waitingBytes > 0 && (ordinary.remove(call) || urgent.remove(call))) {
+                waitingBytes -= call.bytes();
+                return;
+            }
+            calls--;
+            bytes -= call.bytes();
+            // An admitted call can fail at once. Without the flag, its release would recurse through the whole queue.
+            if (waitingBytes == 0 || admitting) {
+                return;
+            }
+            admitting = true;
+        }
+        for (UnaryCall<?, ?> next = admitNext(); next != null; next = admitNext()) {
+            next.attempt();
+        }
+    }
+
+    private synchronized @Nullable UnaryCall<?, ?> admitNext() {
+        Iterator<UnaryCall<?, ?>> queue = (urgent.isEmpty() ? ordinary : urgent).iterator();
+        UnaryCall<?, ?> next = queue.hasNext() ? queue.next() : null;
+        if (next == null || !tryAdmit(next)) {
+            admitting = false;
+            return null;
+        }
+        queue.remove();
+        waitingBytes -= next.bytes();
+        return next;
+    }
+}

@@ -31,6 +31,11 @@ public final class ProcessCluster implements AutoCloseable {
         return new ProcessCluster(program, directory, size, (Consumer<ProcessMember>) ProcessMember::withPeerTls);
     }
 
+    /** Creates a cluster and lets {@code prepare} set each member's TLS, ports or condition. */
+    public static ProcessCluster of(Program program, Path directory, int size, Consumer<ProcessMember> prepare) {
+        return new ProcessCluster(program, directory, size, prepare);
+    }
+
     private ProcessCluster(Program program, Path directory, int size, Consumer<ProcessMember> prepare) {
         this.program = program;
         this.directory = directory;

@@ -1,7 +1,9 @@
 package io.metastore.server.process;
 
 import io.grpc.ManagedChannel;
+import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class ProcessMember implements AutoCloseable {
 
     private static final String READY = "ready to serve client requests";
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(120);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
 
@@ -47,7 +50,15 @@ public final class ProcessMember implements AutoCloseable {
     private String scheme = "http";
     private boolean tlsAndPlaintext;
     private String peerScheme = "http";
-    private @Nullable Process process;
+    private volatile @Nullable Process process;
+    private Condition condition = Condition.selected();
+    private volatile boolean paused;
+    private @Nullable SslContext clientTls;
+
+    /** With slow links, a proxy owns each advertised port, and the process listens on another one. */
+    private final Map<Integer, Integer> listenPorts = new ConcurrentHashMap<>();
+
+    private final List<SlowLink> links = new ArrayList<>();
 
     /** The data directory must not be shared. The process's output goes to a file next to it. */
     public ProcessMember(Program program, Path dataDir) {
@@ -74,7 +85,7 @@ public final class ProcessMember implements AutoCloseable {
     }
 
     /** Advertises a peer port other than the one that the member listens on. */
-    ProcessMember advertising(int port) {
+    public ProcessMember advertising(int port) {
         this.advertisedPeerPort = port;
         this.initialCluster = name + "=" + peerUrl();
         return this;
@@ -109,6 +120,32 @@ public final class ProcessMember implements AutoCloseable {
         this.peerScheme = "https";
         this.initialCluster = name + "=" + peerUrl();
         return this;
+    }
+
+    /** Overrides {@code -Dcondition}. Call it before the first start. */
+    public ProcessMember under(Condition other) {
+        condition = other;
+        return this;
+    }
+
+    /** Requires certificates from clients and peers. The member and its {@link #channel} present the given one. */
+    public ProcessMember withMutualTls(Path ca, Path certificate, Path key) {
+        for (String prefix : List.of("--", "--peer-")) {
+            program = program.withFlags(
+                    prefix + "cert-file=" + certificate,
+                    prefix + "key-file=" + key,
+                    prefix + "trusted-ca-file=" + ca,
+                    prefix + "client-cert-auth");
+        }
+        try {
+            clientTls = GrpcSslContexts.forClient()
+                    .trustManager(ca.toFile())
+                    .keyManager(certificate.toFile(), key.toFile())
+                    .build();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return secured().withPeerTls();
     }
 
     /** Starts the process and waits until it serves. */
@@ -163,6 +200,7 @@ public final class ProcessMember implements AutoCloseable {
         Process target = running();
         target.destroyForcibly();
         awaitExit(target);
+        closeLinks();
     }
 
     /** Sends SIGTERM, waits for the exit and returns the exit code. */
@@ -170,16 +208,19 @@ public final class ProcessMember implements AutoCloseable {
         Process target = running();
         target.destroy();
         awaitExit(target);
+        closeLinks();
         return target.exitValue();
     }
 
     /** Sends SIGSTOP. The suspended process keeps its sockets and its file lock. */
     public void pause() {
+        paused = true;
         signal("STOP");
     }
 
     /** Sends SIGCONT. */
     public void resume() {
+        paused = false;
         signal("CONT");
     }
 
@@ -236,17 +277,29 @@ public final class ProcessMember implements AutoCloseable {
         return name;
     }
 
-    /** A new channel to the client listener, without retries; the caller closes it. */
+    /** A new channel to the client listener, without retries and bypassing a slow link; the caller closes it. */
     public ManagedChannel channel() {
         return channelBuilder().build();
     }
 
     /** Returns a builder with the settings of {@link #channel}. */
     public NettyChannelBuilder channelBuilder() {
-        return NettyChannelBuilder.forAddress("127.0.0.1", clientPort)
-                .usePlaintext()
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress("127.0.0.1", listenPort(clientPort))
                 .disableRetry()
                 .maxInboundMessageSize(256 << 20);
+        return clientTls == null ? builder.usePlaintext() : builder.sslContext(clientTls);
+    }
+
+    private int listenPort(int advertised) {
+        return condition.link().isEmpty()
+                ? advertised
+                : listenPorts.computeIfAbsent(advertised, any -> FreePorts.next());
+    }
+
+    /** Closes the proxies, so that the ports of a member that is down refuse connections. */
+    private void closeLinks() {
+        links.forEach(SlowLink::close);
+        links.clear();
     }
 
     /** Returns the process's output since its last start. */
@@ -254,11 +307,11 @@ public final class ProcessMember implements AutoCloseable {
         return logFrom(logOffsetAtStart);
     }
 
-    /** Returns the number of snapshots that MetaStore has logged since its last start. */
+    /** Returns the number of snapshots that the process has logged since its last start. */
     public int snapshotsTaken() {
         return (int) logOfThisStart()
                 .lines()
-                .filter(line -> line.contains("snapshot taken"))
+                .filter(line -> line.contains(program.isMetaStore() ? "snapshot taken" : "saved snapshot"))
                 .count();
     }
 
@@ -278,7 +331,8 @@ public final class ProcessMember implements AutoCloseable {
         if (isAlive()) {
             kill();
         }
-        if (program.name().equals(Binaries.METASTORE)) {
+        closeLinks();
+        if (program.isMetaStore()) {
             List<String> leaks = new ArrayList<>(Leaks.inLog(log()));
             if (logOfThisStart().contains(READY) && Files.isDirectory(dataDir)) {
                 leaks.addAll(Leaks.byMode(dataDir));
@@ -295,13 +349,31 @@ public final class ProcessMember implements AutoCloseable {
         if (isAlive()) {
             throw new IllegalStateException(program.name() + " is already running with PID " + pid());
         }
-        List<String> command = new ArrayList<>(program.command());
+        try {
+            spawn(condition.applyTo(program));
+            if (links.isEmpty() && condition.link().isPresent()) {
+                for (int port : List.of(clientPort, peerPort)) {
+                    links.add(new SlowLink(condition.link().get(), port, listenPort(port)));
+                }
+            }
+            if (condition == Condition.CPU_QUOTA) {
+                paused = false;
+                CpuQuota.throttle(running(), () -> paused);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot start " + program.command(), e);
+        }
+    }
+
+    private void spawn(Program effective) throws IOException {
+        String listen = "://127.0.0.1:" + listenPort(clientPort);
+        List<String> command = new ArrayList<>(effective.command());
         command.addAll(List.of(
                 "--name=" + name,
                 "--data-dir=" + dataDir,
-                "--listen-client-urls=" + clientUrl() + (tlsAndPlaintext ? ",https://" + endpoint() : ""),
+                "--listen-client-urls=" + scheme + listen + (tlsAndPlaintext ? ",https" + listen : ""),
                 "--advertise-client-urls=" + clientUrl(),
-                "--listen-peer-urls=" + peerScheme + "://127.0.0.1:" + peerPort,
+                "--listen-peer-urls=" + peerScheme + "://127.0.0.1:" + listenPort(peerPort),
                 "--initial-advertise-peer-urls=" + peerUrl(),
                 "--initial-cluster=" + initialCluster,
                 "--initial-cluster-state=" + clusterState));
@@ -310,16 +382,12 @@ public final class ProcessMember implements AutoCloseable {
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         // Inherit only PATH, to prove that the server needs no other variable.
         builder.environment().keySet().retainAll(Set.of("PATH"));
-        builder.environment().putAll(program.environment());
-        try {
-            Files.createDirectories(log.getParent());
-            Process started = builder.start();
-            RUNNING.add(started);
-            started.onExit().thenAccept(RUNNING::remove);
-            process = started;
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot start " + command, e);
-        }
+        builder.environment().putAll(effective.environment());
+        Files.createDirectories(log.getParent());
+        Process started = builder.start();
+        RUNNING.add(started);
+        started.onExit().thenAccept(RUNNING::remove);
+        process = started;
     }
 
     private Process running() {

@@ -20,6 +20,10 @@ public record Program(String name, List<String> command, Map<String, String> env
         return new Program(name, List.of(binary.toString()), Map.of());
     }
 
+    public boolean isMetaStore() {
+        return name.equals(Binaries.METASTORE);
+    }
+
     public Program withFlags(String... flags) {
         List<String> longer = new ArrayList<>(command);
         longer.addAll(List.of(flags));

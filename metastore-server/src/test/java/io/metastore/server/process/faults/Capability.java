@@ -2,6 +2,7 @@ package io.metastore.server.process.faults;
 
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.LoopDisk;
+import io.metastore.server.process.Preload;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -226,13 +226,20 @@ final class ClusterLoad implements AutoCloseable {
 
     /** Whether the member definitely rejects a put. */
     boolean refusesWrites(int member) {
+        return put(member, "probe/" + member, 0) == Outcome.FAILED;
+    }
+
+    /** Makes one recorded put, padded with bytes that do not compress. */
+    Outcome put(int member, String key, int paddingBytes) {
         LoadClient probe = probes.get(member);
         String id = "probe%d-%d".formatted(member, probe.calls().size());
+        byte[] padding = new byte[paddingBytes];
+        new Random(id.hashCode()).nextBytes(padding);
         PutRequest put = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("probe/" + member))
-                .setValue(ByteString.copyFromUtf8(id + ".0"))
+                .setKey(ByteString.copyFromUtf8(key))
+                .setValue(ByteString.copyFromUtf8(id + ".0").concat(ByteString.copyFrom(padding)))
                 .build();
-        return probe.call(id, put).outcome() == Outcome.FAILED;
+        return probe.call(id, put).outcome();
     }
 
     ClientLink linkTo(int member) {

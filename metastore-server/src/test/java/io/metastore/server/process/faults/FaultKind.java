@@ -82,6 +82,11 @@ enum FaultKind {
     /** This kind and the next run on a separate cluster; see {@link IdleClusterFaults}. */
     KILL_IDLE_LEARNER,
     MISSED_PROMOTION,
+    /** This kind and the next three are an operator's routine; see {@link MaintenanceFaults}. */
+    TRANSFER_LEADERSHIP,
+    ROLLING_RESTART,
+    REPLACE_MEMBER,
+    INSTALL_SNAPSHOT,
     /** A member is killed while a thread is blocked at the step's failpoint. */
     KILL_AT_FAILPOINT,
     POWER_CUT_AT_FAILPOINT(Capability.DISKS);
@@ -117,6 +122,7 @@ enum FaultKind {
     boolean isSlow() {
         return switch (this) {
             case LIVE_LOG_CORRUPTION, LIVE_SNAPSHOT_CORRUPTION, LIVE_SPILL_CORRUPTION, MISSED_PROMOTION -> true;
+            case ROLLING_RESTART, REPLACE_MEMBER, INSTALL_SNAPSHOT -> true;
             default -> false;
         };
     }

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -87,10 +88,19 @@ final class FaultRound {
 
     /** Records the injected faults and any violations in the report. */
     void run() {
+        run(member -> {});
+    }
+
+    /** Like {@link #run()}, and passes each voter to {@code prepare} before it starts. */
+    void run(Consumer<ProcessMember> prepare) {
         report.addRound(plan.members());
         try (PeerNetwork network = new PeerNetwork();
                 MemberMachines machines = MemberMachines.create(directory, plan.members(), plan.schedule());
-                ProcessCluster cluster = new ProcessCluster(program, directory, plan.members(), network::proxyOf)) {
+                ProcessCluster cluster = ProcessCluster.of(
+                        program,
+                        directory,
+                        plan.members(),
+                        prepare.andThen(member -> member.advertising(network.proxyOf(member))))) {
             machines.configure(cluster);
             cluster.start();
             startLearners(cluster, network);

@@ -1,6 +1,7 @@
 package io.metastore.server.process.faults;
 
 import io.metastore.server.process.LoopDisk;
+import io.metastore.server.process.Preload;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.failpoints.Trap;

@@ -27,6 +27,7 @@ final class Nemesis {
     private final LiveCorruptionFaults liveCorruption;
     private final ValueFileFaults valueFiles;
     private final RestartFaults restarts;
+    private final MaintenanceFaults maintenance;
     private final Program program;
     private final Path directory;
 
@@ -44,6 +45,7 @@ final class Nemesis {
         this.liveCorruption = new LiveCorruptionFaults(context, offlineCorruption);
         this.valueFiles = new ValueFileFaults(context);
         this.restarts = new RestartFaults(context);
+        this.maintenance = new MaintenanceFaults(context, offlineCorruption);
         this.program = program;
         this.directory = directory;
     }
@@ -121,6 +123,10 @@ final class Nemesis {
             case OLDER_LOG -> restarts.olderLog(step, either);
             case FOREIGN_LOCALE -> restarts.foreignLocale(step, leader);
             case UNREACHABLE_NOTIFY_SOCKET -> restarts.unreachableNotifySocket(step, either);
+            case TRANSFER_LEADERSHIP -> maintenance.transferLeadership(step, follower);
+            case ROLLING_RESTART -> maintenance.restartEach(step);
+            case REPLACE_MEMBER -> maintenance.replace(step, either);
+            case INSTALL_SNAPSHOT -> maintenance.installSnapshot(step, leader, follower);
             case KILL_LEARNER -> kills.killLearner(step);
             case KILL_IDLE_LEARNER -> onSeparateCluster(step, 1, IdleClusterFaults::killLearnerOfSoleVoter);
             case MISSED_PROMOTION -> onSeparateCluster(step, 3, IdleClusterFaults::missPromotion);

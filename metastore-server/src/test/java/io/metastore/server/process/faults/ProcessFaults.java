@@ -1,6 +1,7 @@
 package io.metastore.server.process.faults;
 
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Preload;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -1,7 +1,5 @@
-package io.metastore.server.process.faults;
+package io.metastore.server.process;
 
-import io.metastore.server.process.Binaries;
-import io.metastore.server.process.Program;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -22,7 +20,7 @@ import java.util.stream.Stream;
  * Injects wall-clock shifts and fsync failures into one process. An LD_PRELOAD library written in C reads the settings
  * from a memory-mapped file and counts its effects there. Timers use another clock and are unaffected.
  */
-final class Preload {
+public final class Preload {
 
     private static final String SOURCE = "preload.c";
     private static final String VARIABLE = "METASTORE_TEST_FAULTS";
@@ -33,6 +31,8 @@ final class Preload {
     private static final int SYNCS_FAILED = 24;
     private static final int FILES = 32;
     private static final int BYTES = 96;
+
+    private static Path shared;
 
     private final Path library;
     private final Path control;
@@ -51,12 +51,12 @@ final class Preload {
     }
 
     /** Returns the missing prerequisite, if any. */
-    static Optional<String> missing() {
+    public static Optional<String> missing() {
         return compiler().isPresent() ? Optional.empty() : Optional.of("no C compiler is installed");
     }
 
     /** Compiles the library. */
-    static Path compile(Path directory) {
+    public static Path compile(Path directory) {
         Path source = directory.resolve(SOURCE);
         Path library = directory.resolve("preload.so");
         try (InputStream in = Preload.class.getResourceAsStream(SOURCE)) {
@@ -87,34 +87,46 @@ final class Preload {
         }
     }
 
+    /** Returns the program with a delay in every fsync. */
+    static synchronized Program withSlowSyncs(Program program, Duration delay) throws IOException {
+        Binaries.needForFault(missing().isEmpty(), missing().orElse(""));
+        if (shared == null) {
+            Path directory = Files.createTempDirectory("preload");
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> FileTrees.delete(directory)));
+            shared = compile(directory);
+        }
+        return program.withEnvironment("LD_PRELOAD", shared.toString())
+                .withEnvironment("METASTORE_TEST_SYNC_NANOS", Long.toString(delay.toNanos()));
+    }
+
     /** Creates the preload for one member with its own control file. */
-    static Preload of(Path library, Path control) {
+    public static Preload of(Path library, Path control) {
         return new Preload(library, control);
     }
 
     /** Returns the program with the library in LD_PRELOAD. */
-    Program in(Program program) {
+    public Program in(Program program) {
         return program.withEnvironment("LD_PRELOAD", library.toString()).withEnvironment(VARIABLE, control.toString());
     }
 
     /** Shifts the wall clock that the process reads from now on. */
-    void shiftClock(Duration offset) {
+    public void shiftClock(Duration offset) {
         mapped.putLong(CLOCK_OFFSET, offset.toNanos());
     }
 
     /** How often the process has read a clock that was shifted. */
-    long shiftedReadings() {
+    public long shiftedReadings() {
         return mapped.getLong(CLOCK_READINGS);
     }
 
     /** Makes the next fsync of a file whose path contains {@code pathPart} fail with EIO and sync nothing. */
-    void failNextSync(String pathPart) {
+    public void failNextSync(String pathPart) {
         byte[] part = (pathPart + '\0').getBytes(StandardCharsets.US_ASCII);
         mapped.put(FILES, part, 0, part.length);
         mapped.putLong(SYNCS_TO_FAIL, 1);
     }
 
-    long failedSyncs() {
+    public long failedSyncs() {
         return mapped.getLong(SYNCS_FAILED);
     }
 

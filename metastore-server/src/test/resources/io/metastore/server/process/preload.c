@@ -26,12 +26,15 @@ struct control {
     char files[64]; /* part of the path of the files whose syncs fail */
 };
 
+static int64_t sync_nanos; /* added to every sync */
 static struct control none;
 static struct control *control = &none;
 static int (*system_clock_gettime)(clockid_t, struct timespec *);
 
 __attribute__((constructor)) static void open_control(void) {
     system_clock_gettime = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
+    const char *delay = getenv("METASTORE_TEST_SYNC_NANOS");
+    if (delay != NULL) sync_nanos = atoll(delay);
     const char *path = getenv("METASTORE_TEST_FAULTS");
     int fd = path == NULL ? -1 : open(path, O_RDWR | O_CLOEXEC);
     if (fd < 0) return;
@@ -75,10 +78,16 @@ static int fails(int fd) {
     return 1;
 }
 
+static int sync_file(long call, int fd) {
+    struct timespec left = {sync_nanos / NANOS, sync_nanos % NANOS};
+    while (sync_nanos > 0 && nanosleep(&left, &left) != 0) continue;
+    return fails(fd) ? -1 : (int)syscall(call, fd);
+}
+
 int fdatasync(int fd) {
-    return fails(fd) ? -1 : (int)syscall(SYS_fdatasync, fd);
+    return sync_file(SYS_fdatasync, fd);
 }
 
 int fsync(int fd) {
-    return fails(fd) ? -1 : (int)syscall(SYS_fsync, fd);
+    return sync_file(SYS_fsync, fd);
 }

@@ -32,6 +32,7 @@ import io.metastore.raft.internal.storage.JraftLogStorage;
 import io.metastore.raft.internal.storage.Vote;
 import io.metastore.raft.internal.storage.VoteStorage;
 import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
+import io.metastore.raft.internal.workaround.ElectionTiming;
 import io.metastore.raft.internal.workaround.FastFailover;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftGlobals;
@@ -49,6 +50,7 @@ import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -74,7 +76,7 @@ public final class RaftNode implements AutoCloseable {
         JraftSignal.leaveAlone();
     }
 
-    private static final long CLOSE_SECONDS = 10;
+    private static final long CLOSE_SECONDS = 30;
     private static final int FIRST_SEGMENT_BYTES = 8 << 20;
     /** Election timeouts for which a leader tolerates a stalled log write. */
     private static final int DISK_STALL_TIMEOUTS = 4;
@@ -96,6 +98,7 @@ public final class RaftNode implements AutoCloseable {
     private final PeerRequests peerRequests;
     private final AutoCloseable listening;
     private final PatchedNode node;
+    private final ElectionTiming elections;
     private final Reconfiguration reconfiguration;
     private final ReadBarrier reads;
     private final SnapshotTaker snapshotTaker;
@@ -206,6 +209,7 @@ public final class RaftNode implements AutoCloseable {
         nodeStatus = new NodeStatus(fatal, logStorage::isSoleVoter);
         threads = new RaftThreads(config.memberId(), fatal);
         node = new PatchedNode(config.group(), self);
+        elections = new ElectionTiming(node);
         reconfiguration = new Reconfiguration(node, nodeStatus, config.memberId());
         QuorumRounds rounds = new QuorumRounds(
                 node,
@@ -259,7 +263,8 @@ public final class RaftNode implements AutoCloseable {
                 new ApplyLoop(machine, snapshotFiles, segments, prefetcher, config.memberId(), fatal, new Applied());
         PeerCallMeter meter =
                 new PeerCallMeter(observer, config.heartbeatInterval().toNanos(), System::nanoTime);
-        VoteStorage vote = new VoteStorage(Directories.meta(config.dir()), config.fsync(), fatal);
+        VoteStorage vote =
+                new VoteStorage(Directories.meta(config.dir()), config.fsync(), fatal, elections::aroundWrite);
         Runnable takeSnapshot = () -> {
             var unused = snapshots.request();
         };
@@ -520,6 +525,22 @@ public final class RaftNode implements AutoCloseable {
         return committed;
     }
 
+    /**
+     * Reads an entry that this member has applied. Raft's own entries have no data. Blocks.
+     *
+     * @return empty if the entry was truncated
+     */
+    public Optional<CommittedEntry> readEntry(long index) {
+        return Optional.ofNullable(node.entryAt(index))
+                .map(entry -> new CommittedEntry(
+                        index,
+                        entry.getId().getTerm(),
+                        entry.getData() == null
+                                ? ByteBuffer.allocate(0)
+                                : entry.getData().duplicate(),
+                        null));
+    }
+
     /** Completes when a leader is known and, if it is this member, ready. Fails if the member stops first. */
     public CompletableFuture<Void> awaitReady() {
         return ready.copy();
@@ -571,6 +592,7 @@ public final class RaftNode implements AutoCloseable {
             nodeStatus.learn(now);
             machine.leadershipChanged(now);
             if (now.hasLeader()) {
+                elections.leaderKnown();
                 reads.leaderChanged();
                 ready.complete(null);
             }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.raft.internal.runtime.PeerIds;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,6 +58,30 @@ class SlowFollowersTest {
             }
             delivery = Runnable::run;
             assertThat(group.node(leader).leadership().term()).isEqualTo(term);
+        }
+    }
+
+    @Test
+    void electsLeaderWhenVotesTakeSeveralElectionTimeouts(@TempDir Path dir) throws Exception {
+        try (LocalGroup group = new LocalGroup(dir, 2)) {
+            group.electionTimeout = Duration.ofMillis(200);
+            group.transport = new Wiretap(group.network, call -> {
+                if (!call.method().equals("RequestVote") || (call.from() == 1 && isPreVote(call.body()))) {
+                    call.passOn();
+                } else if (call.from() == 1) {
+                    CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(call::passOn);
+                }
+            });
+
+            assertThat(group.startAll().awaitLeader()).isEqualTo(1);
+        }
+    }
+
+    private static boolean isPreVote(ByteString request) {
+        try {
+            return RequestVoteRequest.parseFrom(request).getPreVote();
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
         }
     }
 }

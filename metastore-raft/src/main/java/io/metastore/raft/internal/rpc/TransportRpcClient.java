@@ -14,6 +14,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -37,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends jraft's RPCs over the member's peer transport. */
 public final class TransportRpcClient implements RpcClient {
+
+    /** Election timeouts for which a vote may be in flight. The candidate's timer decides whether it is too late. */
+    private static final int VOTE_TIMEOUTS = 60;
 
     private PeerTransport.@Nullable Client client;
     private @Nullable PeerProgress progress;
@@ -143,6 +147,8 @@ public final class TransportRpcClient implements RpcClient {
                 trackedCallback = ReadIndexHeartbeats.guard(callback);
                 timeoutMillis = heartbeatTimeoutMillis;
             }
+        } else if (request instanceof RequestVoteRequest vote && !vote.getPreVote()) {
+            timeoutMillis *= VOTE_TIMEOUTS;
         } else if (request instanceof InstallSnapshotRequest install) {
             var refreshed = Objects.requireNonNull(refresh, "not initialized").refresh();
             seen.snapshotSending(member);

@@ -247,8 +247,14 @@ public final class RemoteSnapshot {
         long firstAttemptNanos = nanoTime.getAsLong();
         Reply end = aborted.get();
         while (end == null) {
-            requestChunk(request, replies);
+            long sent = nanoTime.getAsLong();
+            requestChunk(
+                    request.toBuilder()
+                            .setCount(Math.min(partBytes, window.chunkBytes()))
+                            .build(),
+                    replies);
             Reply reply = replies.take();
+            window.received(reply.part == null ? 0 : reply.part.getData().size(), nanoTime.getAsLong() - sent);
             if (reply.part != null) {
                 return reply.part;
             }

@@ -7,6 +7,7 @@ import io.metastore.raft.internal.runtime.FatalErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.concurrent.Executor;
 
 /** Adapts {@link Vote} to jraft; called under the node lock. Failure to persist a vote is fatal. */
 public final class VoteStorage implements RaftMetaStorage {
@@ -15,11 +16,14 @@ public final class VoteStorage implements RaftMetaStorage {
     private final boolean fsync;
     private final FatalErrors fatal;
 
+    private final Executor writer;
     private long term;
     private PeerId votedFor = PeerId.emptyPeer();
     private boolean failed;
 
-    public VoteStorage(Path dir, boolean fsync, FatalErrors fatal) {
+    /** @param writer runs each write on the calling thread */
+    public VoteStorage(Path dir, boolean fsync, FatalErrors fatal, Executor writer) {
+        this.writer = writer;
         this.dir = dir;
         this.fsync = fsync;
         this.fatal = fatal;
@@ -69,16 +73,22 @@ public final class VoteStorage implements RaftMetaStorage {
         if (failed) {
             return false;
         }
+        if (newTerm == term && peer.isEmpty()) {
+            return true; // the term is stored, and a vote in it is never withdrawn
+        }
         term = newTerm;
         votedFor = peer.copy();
+        writer.execute(this::write);
+        return !failed;
+    }
+
+    private void write() {
         try {
-            new Vote(newTerm, peer.toString()).write(dir, fsync);
-            return true;
+            new Vote(term, votedFor.toString()).write(dir, fsync);
         } catch (IOException e) {
             // The state on disk is now unknown.
             failed = true;
-            fatal.report(String.format(Locale.ROOT, "the vote of term %d cannot be persisted", newTerm), e);
-            return false;
+            fatal.report(String.format(Locale.ROOT, "the vote of term %d cannot be persisted", term), e);
         }
     }
 }

@@ -20,6 +20,9 @@ public final class JraftGlobals {
             // Each thread would keep up to 256 AppendEntries buffers of up to 4 MiB.
             "jraft.max_collector_size_per_thread",
             "0",
+            // jraft starts timer threads per core, for thousands of groups. A member has one.
+            "jraft.available_processors",
+            "2",
             // The shared threads exit after a minute without work.
             "jraft.closure.threadpool.size.min",
             "0",

@@ -9,13 +9,16 @@ import static io.metastore.raft.internal.workaround.JraftInternals.set;
 
 import com.alipay.sofa.jraft.FSMCaller;
 import com.alipay.sofa.jraft.ReplicatorGroup;
+import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.BallotBox;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.ReplicatorGroupImpl;
+import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.ReplicatorOptions;
 import com.alipay.sofa.jraft.storage.LogManager;
+import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import com.alipay.sofa.jraft.storage.impl.LogManagerImpl;
 import com.alipay.sofa.jraft.util.RepeatedTimer;
 import com.alipay.sofa.jraft.util.ThreadId;
@@ -33,6 +36,10 @@ final class NodeInternals {
     private final Field fsmCaller = field(NodeImpl.class, "fsmCaller");
     private final Field replicatorGroup = field(NodeImpl.class, "replicatorGroup");
     private final Field electionTimer = field(NodeImpl.class, "electionTimer");
+    private final Field voteTimer = field(NodeImpl.class, "voteTimer");
+    private final Field voteStorage = field(NodeImpl.class, "metaStorage");
+    private final Field votedFor = field(NodeImpl.class, "votedId");
+    private final Method increaseTerm = method(NodeImpl.class, "increaseTermTo", long.class, Status.class);
     private final Field term = field(NodeImpl.class, "currTerm");
     private final Field configuration = field(NodeImpl.class, "conf");
     private final Field leaderTimestamp = field(NodeImpl.class, "lastLeaderTimestamp");
@@ -77,6 +84,18 @@ final class NodeInternals {
 
     RepeatedTimer electionTimer() {
         return (RepeatedTimer) get(electionTimer, node);
+    }
+
+    RepeatedTimer voteTimer() {
+        return (RepeatedTimer) get(voteTimer, node);
+    }
+
+    /** Persists a later term together with a vote in it, and becomes a follower. */
+    void vote(long laterTerm, PeerId candidate) {
+        if (((RaftMetaStorage) get(voteStorage, node)).setTermAndVotedFor(laterTerm, candidate)) {
+            invoke(increaseTerm, node, laterTerm, new Status(RaftError.EVOTEFORCANDIDATE, "voted in a later term"));
+            set(votedFor, node, candidate);
+        }
     }
 
     long term() {

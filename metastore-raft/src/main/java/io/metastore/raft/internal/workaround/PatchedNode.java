@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.error.RaftError;
@@ -120,14 +121,19 @@ public final class PatchedNode extends NodeImpl {
 
     /** The data of an entry, even if it is not durable yet; null if it has none or was truncated. */
     public @Nullable ByteBuffer dataAt(long index) {
+        LogEntry entry = entryAt(index);
+        ByteBuffer data = entry == null ? null : entry.getData();
+        return data == null || !data.hasRemaining() ? null : data.duplicate();
+    }
+
+    /** An entry, even if it is not durable yet; null if the log lacks it. */
+    public @Nullable LogEntry entryAt(long index) {
         readLock.lock(); // keeps the log open
         try {
             if (!getNodeState().isActive()) {
                 throw new IllegalStateException("the member has stopped");
             }
-            LogEntry entry = internals.log().getEntry(index);
-            ByteBuffer data = entry == null ? null : entry.getData();
-            return data == null || !data.hasRemaining() ? null : data.duplicate();
+            return internals.log().getEntry(index);
         } finally {
             readLock.unlock();
         }
@@ -252,6 +258,35 @@ public final class PatchedNode extends NodeImpl {
         return isLeader() && response instanceof RequestVoteResponse vote
                 ? vote.toBuilder().setGranted(false).build()
                 : response;
+    }
+
+    /** jraft campaigns on a slow voter's late pre-vote even if a leader has appeared in the meantime. */
+    @Override
+    public void handlePreVoteResponse(PeerId voter, long term, RequestVoteResponse response) {
+        if (!response.getGranted() || getLeaderId() == null) {
+            super.handlePreVoteResponse(voter, term, response);
+        }
+    }
+
+    /** Writes a new term and the vote in it at once. jraft writes them separately, which doubles the fsyncs. */
+    @Override
+    public Message handleRequestVoteRequest(RequestVoteRequest request) {
+        PeerId candidate = new PeerId();
+        LogId candidateLog = new LogId(request.getLastLogIndex(), request.getLastLogTerm());
+        writeLock.lock();
+        try {
+            // The log in memory includes every entry that this member has acknowledged or still can.
+            if (getNodeState().isActive()
+                    && request.getTerm() > internals.term()
+                    && candidate.parse(request.getServerId())
+                    && !candidate.isEmpty()
+                    && candidateLog.compareTo(internals.log().getLastLogId(false)) >= 0) {
+                internals.vote(request.getTerm(), candidate);
+            }
+        } finally {
+            writeLock.unlock();
+        }
+        return super.handleRequestVoteRequest(request);
     }
 
     private Message evaluatePreVote(RequestVoteRequest request) {

@@ -26,4 +26,15 @@ class ChunkWindowTest {
         }
         return sizes;
     }
+
+    @Test
+    void chunksFitTheBandwidth() {
+        ChunkWindow sized = new ChunkWindow(1);
+        for (int bytesPerSecond : new int[] {20_000, 250_000, 30_000}) {
+            for (int i = 0; i < 10; i++) {
+                sized.received(sized.chunkBytes(), 1_000_000_000L * sized.chunkBytes() / bytesPerSecond);
+            }
+            assertThat(sized.chunkBytes()).isBetween(bytesPerSecond, 2 * bytesPerSecond);
+        }
+    }
 }

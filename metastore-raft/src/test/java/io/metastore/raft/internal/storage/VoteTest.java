@@ -25,7 +25,7 @@ class VoteTest {
     private VoteStorage open() {
         FatalErrors fatal = new FatalErrors((description, cause) -> failures.add(description), () -> {});
         fatal.started();
-        VoteStorage storage = new VoteStorage(dir, true, fatal);
+        VoteStorage storage = new VoteStorage(dir, true, fatal, Runnable::run);
         assertThat(storage.init(null)).isTrue();
         return storage;
     }
@@ -80,5 +80,16 @@ class VoteTest {
                 .as("the state on disk is unknown after a failed write")
                 .isFalse();
         assertThat(open().getTerm()).isEqualTo(7);
+    }
+
+    @Test
+    void steppingDownKeepsTheVoteOfTheSameTerm() {
+        VoteStorage storage = open();
+        PeerId candidate = new PeerId("2", 1);
+        storage.setTermAndVotedFor(3, candidate);
+
+        assertThat(storage.setTermAndVotedFor(3, PeerId.emptyPeer())).isTrue();
+
+        assertThat(open().getVotedFor()).isEqualTo(candidate);
     }
 }

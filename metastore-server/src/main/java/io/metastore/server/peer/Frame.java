@@ -16,6 +16,9 @@ import java.util.zip.CRC32C;
  * 17 byte  length of the method name
  * 18       method name, then body
  * </pre>
+ *
+ * <p>After a handshake with {@link #CHECKED_HEADERS}, a CRC32C of these 18 bytes precedes the method name, so that the
+ * receiver never waits for a corrupt length.
  */
 @SuppressWarnings("ArrayRecordComponent") // frames are never compared, and a copy would be wasted
 record Frame(byte type, long id, String method, byte[] body) {
@@ -28,6 +31,9 @@ record Frame(byte type, long id, String method, byte[] body) {
 
     /** The dialer's first frame, with its {@link PeerHeaders}. The listener accepts with an empty one. */
     static final byte HELLO = 1;
+    /** A bit in the ID of a HELLO: the dialer offers header checksums, or the listener accepts them. */
+    static final long CHECKED_HEADERS = 1;
+
     /** Requests the member list in place of a handshake. */
     static final byte MEMBERS = 2;
 
@@ -44,25 +50,41 @@ record Frame(byte type, long id, String method, byte[] body) {
         return new Frame(type, id, "", body);
     }
 
+    boolean enablesCheckedHeaders() {
+        return type == HELLO && (id & CHECKED_HEADERS) != 0;
+    }
+
     /** Encodes everything before the body. */
-    byte[] head() {
+    byte[] head(boolean checked) {
         byte[] name = method.getBytes(US_ASCII);
         if (name.length > MAX_METHOD_BYTES) {
             throw new IllegalArgumentException("method name is too long: " + method);
         }
-        ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES + name.length);
+        int nameOffset = HEADER_BYTES + (checked ? Integer.BYTES : 0);
+        ByteBuffer head = ByteBuffer.allocate(nameOffset + name.length);
         head.putInt(0)
                 .putInt(body.length)
                 .putLong(id)
                 .put(type)
                 .put((byte) name.length)
-                .put(name);
-        return head.putInt(0, checksum(head.array(), head.capacity(), body)).array();
+                .put(nameOffset, name);
+        head.putInt(0, checksum(head.array(), nameOffset, name.length, body));
+        if (checked) {
+            head.putInt(headerChecksum(head.array()));
+        }
+        return head.array();
     }
 
-    static int checksum(byte[] head, int headBytes, byte[] body) {
+    static int headerChecksum(byte[] head) {
         CRC32C crc = new CRC32C();
-        crc.update(head, Integer.BYTES, headBytes - Integer.BYTES);
+        crc.update(head, 0, HEADER_BYTES);
+        return (int) crc.getValue();
+    }
+
+    static int checksum(byte[] head, int nameOffset, int nameBytes, byte[] body) {
+        CRC32C crc = new CRC32C();
+        crc.update(head, Integer.BYTES, HEADER_BYTES - Integer.BYTES);
+        crc.update(head, nameOffset, nameBytes);
         crc.update(body, 0, body.length);
         return (int) crc.getValue();
     }

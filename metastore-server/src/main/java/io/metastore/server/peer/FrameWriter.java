@@ -18,6 +18,8 @@ final class FrameWriter {
     private final Executor loop;
     private final Runnable flush = this::flush;
 
+    private volatile boolean checkedHeaders;
+
     // Guarded by this.
     private final Queue<byte[]> queue = new ArrayDeque<>();
     /** Bytes of the first array that are already written. */
@@ -31,6 +33,11 @@ final class FrameWriter {
         this.loop = loop;
     }
 
+    /** Applies the peer's HELLO to all later frames. */
+    void negotiate(Frame hello) {
+        checkedHeaders = hello.enablesCheckedHeaders();
+    }
+
     void send(Frame frame) {
         add(frame, false);
     }
@@ -41,7 +48,7 @@ final class FrameWriter {
     }
 
     private void add(Frame frame, boolean mayWait) {
-        byte[] head = frame.head();
+        byte[] head = frame.head(checkedHeaders);
         synchronized (this) {
             queue.add(head);
             if (frame.body().length > 0) {

@@ -32,6 +32,7 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
     private final FrameReader reader = new FrameReader();
     private @Nullable InboundStream stream;
     private int silentTicks;
+    private long offeredFeatures;
 
     FramedInbound(
             Channel channel, PeerListener listener, PeerLoop loop, int maxMessageBytes, Future<?> handshakeTimeout) {
@@ -76,6 +77,7 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
                 stream.request(frame.id(), frame.method(), frame.body());
             }
         } else if (stream == null && frame.type() == Frame.HELLO) {
+            offeredFeatures = frame.id();
             stream = listener.admit(PeerHeaders.read(frame.body()), this);
         } else if (stream == null && frame.type() == Frame.MEMBERS) {
             answer(frame.id(), listener.members().toByteArray(), false);
@@ -88,7 +90,9 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
     @Override
     public void accept() {
         handshakeTimeout.cancel(false);
-        send(Frame.of(Frame.HELLO, 0, Frame.EMPTY));
+        Frame hello = Frame.of(Frame.HELLO, offeredFeatures & Frame.CHECKED_HEADERS, Frame.EMPTY);
+        send(hello);
+        writer.negotiate(hello);
     }
 
     @Override

@@ -119,7 +119,10 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
         switch (frame.type()) {
             case Frame.RESPONSE -> events.answered(frame.id(), frame.body());
             case Frame.FAILURE -> events.failed(frame.id(), PeerException.of(PeerFailure.parseFrom(frame.body())));
-            case Frame.HELLO -> events.opened();
+            case Frame.HELLO -> {
+                writer().negotiate(frame);
+                events.opened();
+            }
             case Frame.PROGRESS -> {}
             case Frame.CLOSE ->
                 end(Status.fromCodeValue((int) frame.id()).withDescription(new String(frame.body(), UTF_8)), false);

@@ -125,6 +125,8 @@ final class PeerLink implements AutoCloseable {
 
     /** Times out requests, attempts and silent connections. Called on the event loop every {@link Liveness#TICK}. */
     void tick(long nowNanos) {
+        // Resending entries that are merely slow would fill the link with copies.
+        connections.stream().findFirst().ifPresent(entries -> entries.calls.extendUndelivered(nowNanos));
         for (Connection connection : connections) {
             for (PeerTransport.Reply late : connection.calls.takeExpired(nowNanos)) {
                 fail(late, new TimeoutException("no response from member " + Long.toHexString(member)));

@@ -104,8 +104,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             long now = System.nanoTime();
             links.values().forEach(link -> link.tick(now));
             listener.tick();
-        } catch (RuntimeException ours) {
-            LOG.error("peer connection maintenance failed", ours);
+        } catch (RuntimeException failure) {
+            LOG.error("peer connection maintenance failed", failure);
         }
     }
 
@@ -350,7 +350,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             }
             Service service = raft;
             if (service == null) {
-                reply.failed(new PeerException(PeerException.Kind.UNKNOWN, "not there yet"));
+                reply.failed(new PeerException(PeerException.Kind.UNKNOWN, "Raft has not started"));
             } else {
                 service.handle(from.connection(), method, body, reply);
             }
@@ -400,7 +400,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
                 return new GrpcStream(settings.dialer().channelTo(url), loop, settings.maxMessageBytes(), events)
                         .start(headers);
             }
-            Frame hello = Frame.of(Frame.HELLO, 0, headers.toBytes());
+            Frame hello = Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS, headers.toBytes());
             return new FramedStream(loop, settings.maxMessageBytes(), hello, events).dial(settings.dialer(), url);
         }
 

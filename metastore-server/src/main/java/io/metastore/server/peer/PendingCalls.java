@@ -11,11 +11,19 @@ import java.util.Map;
 final class PendingCalls {
     static final long MAX_BYTES = 64L << 20;
 
-    private record Call(PeerTransport.Reply reply, int bytes, long deadlineNanos) {}
+    /** Requests that wait for a slow link are on the heap. */
+    private static final long MAX_HELD_BYTES =
+            Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / 4);
+
+    private record Call(PeerTransport.Reply reply, int bytes, long startNanos, long timeoutNanos) {}
 
     private final PeerStream stream;
     private final Map<Long, Call> calls = new LinkedHashMap<>();
     private long lastId;
+
+    /** Requests arrive in order, so a response proves that all earlier ones have arrived. */
+    private long deliveredId;
+
     private long bytes;
     /** Bytes of one-way and timed-out requests. On a slow network they are still queued and hold memory. */
     private long untrackedBytes;
@@ -28,7 +36,7 @@ final class PendingCalls {
 
     /** Sends a request, unless the stream is full or closed. */
     synchronized boolean send(String method, byte[] body, long timeoutMillis, PeerTransport.Reply reply) {
-        if (closed || heldBytes() > MAX_BYTES) {
+        if (closed || heldBytes() > MAX_HELD_BYTES) {
             return false;
         }
         if (reply == PeerTransport.Reply.NONE) {
@@ -37,7 +45,7 @@ final class PendingCalls {
         } else {
             stream.send(++lastId, method, body);
             bytes += body.length;
-            calls.put(lastId, new Call(reply, body.length, System.nanoTime() + timeoutMillis * 1_000_000));
+            calls.put(lastId, new Call(reply, body.length, System.nanoTime(), timeoutMillis * 1_000_000));
         }
         return true;
     }
@@ -62,6 +70,7 @@ final class PendingCalls {
 
     /** Removes a request and returns its reply, which ignores the response if no caller waits. */
     synchronized PeerTransport.Reply take(long id) {
+        deliveredId = Math.max(deliveredId, id);
         Call call = calls.remove(id);
         if (call == null) {
             return PeerTransport.Reply.NONE;
@@ -70,11 +79,17 @@ final class PendingCalls {
         return call.reply();
     }
 
+    /** Restarts the timeouts of requests that are still in transit. {@link Liveness} detects a link that makes no progress. */
+    synchronized void extendUndelivered(long nowNanos) {
+        calls.replaceAll((id, call) ->
+                id > deliveredId ? new Call(call.reply(), call.bytes(), nowNanos, call.timeoutNanos()) : call);
+    }
+
     synchronized List<PeerTransport.Reply> takeExpired(long nowNanos) {
         List<PeerTransport.Reply> expired = new ArrayList<>();
         for (Iterator<Call> each = calls.values().iterator(); each.hasNext(); ) {
             Call call = each.next();
-            if (nowNanos - call.deadlineNanos() >= 0) {
+            if (nowNanos - call.startNanos() >= call.timeoutNanos()) {
                 each.remove();
                 bytes -= call.bytes();
                 untrackedBytes += call.bytes();

@@ -14,7 +14,7 @@ class FrameReaderTest {
     private static final Frame FRAME = new Frame(Frame.REQUEST, 258, "ab", new byte[] {7, 8, 9});
 
     private static byte[] encoded() {
-        return ByteBufUtil.getBytes(Unpooled.wrappedBuffer(FRAME.head(), FRAME.body()));
+        return ByteBufUtil.getBytes(Unpooled.wrappedBuffer(FRAME.head(false), FRAME.body()));
     }
 
     @Test

@@ -232,7 +232,7 @@ class PeerConnectionsTest {
         for (var each : cases.entrySet()) {
             try (Socket socket = new Socket("127.0.0.1", calleePort)) {
                 socket.getOutputStream().write(Preface.OFFER);
-                socket.getOutputStream().write(each.getValue().head());
+                socket.getOutputStream().write(each.getValue().head(false));
 
                 assertThat(new String(socket.getInputStream().readAllBytes(), US_ASCII))
                         .startsWith("MSP1")

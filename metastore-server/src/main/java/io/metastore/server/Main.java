@@ -8,7 +8,9 @@ import io.metastore.server.config.Version;
 import io.metastore.server.data.StartException;
 import io.metastore.server.logging.Fatal;
 import io.metastore.server.systemd.ServiceManager;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
@@ -17,7 +19,8 @@ public final class Main {
     /** A running member found corrupt data or a failing disk. */
     private static final int EXIT_FATAL = 3;
 
-    private static final long STOP_SECONDS = 10;
+    /** Limits each step of a shutdown. The whole shutdown takes as long as the disk needs. */
+    private static final long STOP_STEP_SECONDS = 20;
 
     private Main() {}
 
@@ -44,7 +47,7 @@ public final class Main {
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(
                         () -> {
-                            haltAfter(STOP_SECONDS);
+                            haltIfStuck(Thread.currentThread());
                             manager.stopping();
                             server.close();
                         },
@@ -56,11 +59,15 @@ public final class Main {
         server.awaitTermination();
     }
 
-    private static void haltAfter(long seconds) {
+    private static void haltIfStuck(Thread stopping) {
         Thread guard = new Thread(
                 () -> {
                     try {
-                        TimeUnit.SECONDS.sleep(seconds);
+                        Set<List<StackTraceElement>> steps = new HashSet<>();
+                        for (int stuck = 0; stuck < STOP_STEP_SECONDS; ) {
+                            TimeUnit.SECONDS.sleep(1);
+                            stuck = steps.add(List.of(stopping.getStackTrace())) ? 0 : stuck + 1;
+                        }
                     } catch (InterruptedException stopped) {
                         return;
                     }

@@ -22,6 +22,9 @@ public final class LeadershipTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
     private static final long POLL_MILLIS = 10;
 
+    /** Election timeouts for which a stopping leader stays, because its successor may need its vote. */
+    private static final int MAX_ELECTION_TIMEOUTS = 7;
+
     private final RaftNode raft;
     private final PeerNetwork peers;
     private final long self;
@@ -113,14 +116,19 @@ public final class LeadershipTransfer {
                 .filter(this::begin);
     }
 
-    /** Before this member stops: as {@link #beginHandOver}, and waits for an election timeout at most. */
+    /** Before this member stops: as {@link #beginHandOver}, and waits until the transfer completes or is aborted. */
     public void handOver() {
         Optional<Long> next = beginHandOver();
         if (next.isEmpty()) {
             return;
         }
-        long deadline = System.nanoTime() + electionTimeout.toNanos();
-        while (raft.leadership().leaderMemberId() != next.get() && System.nanoTime() - deadline < 0) {
+        long start = System.nanoTime();
+        while (raft.leadership().leaderMemberId() != next.get()) {
+            long timeouts = (System.nanoTime() - start) / electionTimeout.toNanos();
+            boolean electing = !raft.latestLeadership().hasLeader() && peers.connectedFor(next.get()) != null;
+            if (timeouts >= (electing ? MAX_ELECTION_TIMEOUTS : 1)) {
+                break;
+            }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
         LOG.info("leadership transfer finished to={}", Long.toHexString(next.get()));

@@ -239,7 +239,6 @@
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>sts</artifactId>
       <version>${awssdk.version}</version>
-      <scope>runtime</scope>
       <optional>true</optional>
       <exclusions>
         <exclusion>

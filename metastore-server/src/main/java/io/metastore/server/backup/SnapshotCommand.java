@@ -3,6 +3,7 @@ package io.metastore.server.backup;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.ConnectionOptions;
+import io.metastore.server.config.S3Config;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.StartException;
 import io.metastore.storage.backup.SnapshotStatus;
@@ -116,7 +117,7 @@ public final class SnapshotCommand {
             throws BadArguments, IOException, ConfigException, StartException {
         Progress progress = Progress.onTerminal(err);
         List<String> sources = options.matchedPositionalValue(0, List.of());
-        if (sources.size() != 1 || !sources.get(0).contains("://")) {
+        if (sources.size() != 1 || !S3Config.resemblesUrl(sources.get(0))) {
             Path file = fileOf(options, "open");
             RestoreOptions.restore(options, progress, staging -> file);
             return;

@@ -2,6 +2,7 @@ package io.metastore.server.backup;
 
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.StoreUnavailableException;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.S3Config;
 import java.io.IOException;
@@ -33,15 +34,40 @@ public final class StorageOptions implements AutoCloseable {
         return command;
     }
 
+    /** Opens a file, preferring the object whose key is spelled exactly as in the URL. */
     public Location open(String argument) throws IOException {
+        return openAll(argument).get(0);
+    }
+
+    /** Opens a directory. A prefix such as {@code a//b} gives two, if an earlier release wrote under that exact name. */
+    public List<Location> openAll(String argument) throws IOException {
         List<String> problems = new ArrayList<>();
         Optional<S3Config> s3 = S3Config.parse(argument, this::setting, problems);
         if (!problems.isEmpty()) {
             throw new CommandLine.ParameterException(options.commandSpec().commandLine(), String.join("; ", problems));
         }
-        BackupStorage storage = s3.isPresent()
-                ? BackupStorage.s3(s3.get(), RETRY_TIME)
-                : BackupStorage.directory(Path.of(argument).toAbsolutePath().normalize());
+        if (s3.isEmpty()) {
+            return List.of(Location.of(Path.of(argument).toAbsolutePath().normalize()));
+        }
+        Location normalized = root(s3.get());
+        Location exact = root(s3.get().withKeyOf(argument));
+        return !exact.equals(normalized) && hasObjects(exact) ? List.of(exact, normalized) : List.of(normalized);
+    }
+
+    private static boolean hasObjects(Location location) throws IOException {
+        try {
+            Location.Listing listing = location.list();
+            return !listing.files().isEmpty() || !listing.directories().isEmpty() || location.exists();
+        } catch (StoreUnavailableException failure) {
+            if (StoreUnavailableException.isRefusal(failure)) {
+                return false; // the store does not allow such a key
+            }
+            throw failure;
+        }
+    }
+
+    private Location root(S3Config config) throws IOException {
+        BackupStorage storage = BackupStorage.s3(config, RETRY_TIME);
         opened.add(storage);
         return storage.root();
     }

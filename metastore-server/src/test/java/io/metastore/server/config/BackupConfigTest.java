@@ -35,7 +35,14 @@ class BackupConfigTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"s3://b,''", "s3://b/,''", "s3://b/a b/c/,a b/c"})
+    @CsvSource({
+        "s3://b,''",
+        "s3://b/,''",
+        "s3://b/a b/c/,a b/c",
+        "S3://b/P,P",
+        "s3://b/etcd//prod,etcd/prod",
+        "s3://b/./dot/.,dot"
+    })
     void readsS3Urls(String url, String key) throws Exception {
         assertThat(parse(Map.of("ETCD_BACKUP_S3_SSE_KMS_KEY_ID", "k"), "--backup-dir=" + url)
                         .orElseThrow()
@@ -46,6 +53,12 @@ class BackupConfigTest {
     @ParameterizedTest
     @CsvSource({
         "--backup-dir=gs://b,s3://bucket/prefix",
+        "--backup-dir=gs://b,with \"gs://\"",
+        "--backup-dir=s3:/b/p,with \"s3:/\"",
+        "--backup-dir=s3:b/p,with \"s3:\"",
+        "--backup-dir=s3//b,with \"s3//\"",
+        "--backup-dir=https://id:hunter2@127.0.0.1/b,--backup-s3-endpoint",
+        "--backup-dir=s3://b/a/../c,must not contain",
         "--backup-dir=s3://id:hunter2@b,without credentials",
         "--backup-dir=s3://b/p?key=hunter2,query",
         "--backup-s3-endpoint=https://id:hunter2@127.0.0.1,without credentials",
@@ -57,6 +70,13 @@ class BackupConfigTest {
         assertThatThrownBy(() -> parse(Map.of(), "--backup-dir=s3://b", flag))
                 .hasMessageContaining(message)
                 .hasMessageNotContaining("hunter2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"s3/prod", "./s3:/prod", "backups//prod", "C:/backups", "/mnt/10:30"})
+    void keepsPathsThatResembleUrls(String path) throws Exception {
+        assertThat(parse(Map.of(), "--backup-dir=" + path).orElseThrow().directory())
+                .isEqualTo(Path.of(path));
     }
 
     private static Optional<BackupConfig> parse(Map<String, String> environment, String... line) throws Exception {

@@ -81,7 +81,7 @@ public final class BackupCommand {
     private void execute() throws IOException, ConfigException, StartException {
         try (StorageOptions storage = new StorageOptions(options)) {
             for (String argument : options.matchedPositionalValue(0, List.<String>of())) {
-                directories.add(storage.open(argument));
+                directories.addAll(storage.openAll(argument));
             }
             switch (options.commandSpec().name()) {
                 case "list" -> list(false);

@@ -1,6 +1,7 @@
 package io.metastore.server.backup.s3;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.StoreUnavailableException;
 import java.io.EOFException;
 import java.io.IOException;
@@ -54,6 +55,7 @@ final class S3Download extends InputStream {
                     throw new EOFException("the response ended early");
                 }
                 offset += count;
+                Activity.report();
                 return count;
             } catch (IOException | RuntimeException broken) {
                 body.abort();

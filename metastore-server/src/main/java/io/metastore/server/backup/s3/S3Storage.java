@@ -2,6 +2,7 @@ package io.metastore.server.backup.s3;
 
 import com.google.common.base.Strings;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.StoreUnavailableException;
@@ -11,10 +12,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,12 +34,23 @@ public final class S3Storage implements BackupStorage {
 
     private final S3Config config;
     private final Duration retryTime;
+    private final Duration idleTimeout;
+    private final Map<String, String> environment;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Map<String, S3Location> abandoned = new ConcurrentHashMap<>();
     private volatile @Nullable S3Client client;
     private volatile boolean hasResponded;
+    private volatile boolean requiresCondition;
+    private @Nullable S3Settings settings;
+    private String reloadError = "";
 
     public S3Storage(S3Config config, Duration retryTime) {
+        this(config, retryTime, HttpTransport.IDLE_TIMEOUT, System.getenv());
+    }
+
+    S3Storage(S3Config config, Duration retryTime, Duration idleTimeout, Map<String, String> environment) {
+        this.idleTimeout = idleTimeout;
+        this.environment = environment;
         this.config = config;
         this.retryTime = retryTime;
     }
@@ -55,12 +69,15 @@ public final class S3Storage implements BackupStorage {
      * a second.
      */
     <T> T call(Location target, Function<S3Client, T> request) throws IOException {
-        long start = System.nanoTime();
+        long failedNanos = 0;
         for (long pause = MIN_PAUSE_MILLIS; ; pause = Math.min(MAX_PAUSE_MILLIS, 2 * pause)) {
             try {
                 return callOnce(target, request);
             } catch (StoreUnavailableException failure) {
-                if (!hasResponded || !isTransient(failure) || System.nanoTime() - start >= retryTime.toNanos()) {
+                if (pause == MIN_PAUSE_MILLIS) {
+                    failedNanos = System.nanoTime(); // a slow transfer before the outage does not count
+                }
+                if (!hasResponded || !isTransient(failure) || System.nanoTime() - failedNanos >= retryTime.toNanos()) {
                     throw failure;
                 }
                 if (pause == MIN_PAUSE_MILLIS) {
@@ -73,6 +90,28 @@ public final class S3Storage implements BackupStorage {
         }
     }
 
+    /**
+     * Sends a request that creates an object, given its {@code If-None-Match} header. An AWS bucket policy prevents
+     * overwrites by requiring that header, but some compatible stores reject it, so it is sent only after a refusal.
+     */
+    void create(Location target, BiFunction<S3Client, @Nullable String, ?> request) throws IOException {
+        boolean conditional = requiresCondition;
+        try {
+            call(target, s3 -> request.apply(s3, conditional ? "*" : null));
+        } catch (StoreUnavailableException failure) {
+            if (conditional || !errorCode(failure.getCause()).equals("AccessDenied")) {
+                throw failure;
+            }
+            try {
+                call(target, s3 -> request.apply(s3, "*"));
+                requiresCondition = true;
+            } catch (StoreUnavailableException again) {
+                failure.addSuppressed(again);
+                throw failure;
+            }
+        }
+    }
+
     <T> T callOnce(Location target, Function<S3Client, T> request) throws IOException {
         // The SDK finds its STS and HTTP modules through the context class loader.
         Thread thread = Thread.currentThread();
@@ -81,14 +120,20 @@ public final class S3Storage implements BackupStorage {
         try {
             T response = request.apply(client());
             hasResponded = true;
+            Activity.report();
             return response;
         } catch (RuntimeException failure) {
             String code = errorCode(failure);
             if (code.equals("NoSuchKey")) {
+                Activity.report();
                 throw new NoSuchFileException(target.toString());
             }
             throw new StoreUnavailableException(
-                    target + ": " + (code.isEmpty() ? "" : code + ": ") + failure.getMessage(), failure);
+                    target + ": " + (code.isEmpty() ? "" : code + ": ") + failure.getMessage(),
+                    failure,
+                    failure instanceof AwsServiceException refusal
+                            && Set.of(400, 403, 405, 409, 412).contains(refusal.statusCode())
+                            && !isTransient(refusal));
         } finally {
             thread.setContextClassLoader(previous);
         }
@@ -115,12 +160,27 @@ public final class S3Storage implements BackupStorage {
         }
     }
 
-    /** Created by the first request, because finding the region can block. */
+    /** Created by the first request, because finding the region can block, and again whenever one of its files changes. */
     private synchronized S3Client client() throws IOException {
-        if (client == null) {
-            client = S3Clients.create(config);
+        try {
+            S3Settings current = S3Settings.read(config, environment);
+            if (!current.equals(settings)) {
+                // The previous client may be in use. It owns no threads or connections, so it is not closed.
+                client = S3Clients.create(current, idleTimeout);
+                settings = current;
+            }
+            reloadError = "";
+        } catch (IOException | RuntimeException unusable) {
+            if (client == null) {
+                throw new StoreUnavailableException(
+                        "cannot load the S3 CA file or AWS settings: " + unusable, unusable);
+            }
+            if (!reloadError.equals(unusable.toString())) {
+                reloadError = unusable.toString();
+                LOG.warn("cannot reload the S3 settings, keeping the previous ones error={}", reloadError);
+            }
         }
-        S3Client open = client;
+        S3Client open = Objects.requireNonNull(client);
         if (closed.getCount() == 0) {
             open.close();
             throw new IllegalStateException("the client is closed");
@@ -134,11 +194,15 @@ public final class S3Storage implements BackupStorage {
                 : "";
     }
 
+    private static boolean isTransient(AwsServiceException refusal) {
+        return Set.of(500, 502, 503, 504).contains(refusal.statusCode())
+                || refusal.isThrottlingException()
+                || Set.of("ExpiredToken", "RequestTimeout").contains(errorCode(refusal));
+    }
+
     private static boolean isTransient(StoreUnavailableException failure) {
         if (failure.getCause() instanceof AwsServiceException refusal) {
-            return Set.of(500, 502, 503, 504).contains(refusal.statusCode())
-                    || refusal.isThrottlingException()
-                    || Set.of("ExpiredToken", "RequestTimeout").contains(errorCode(refusal));
+            return isTransient(refusal);
         }
         return failure.getCause() instanceof SdkClientException || failure.getCause() instanceof UncheckedIOException;
     }

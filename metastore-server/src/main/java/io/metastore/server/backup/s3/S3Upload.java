@@ -86,11 +86,12 @@ final class S3Upload implements Upload {
     @Override
     public void commit() throws IOException {
         if (uploadId == null) {
-            storage.call(
+            storage.create(
                     object,
-                    s3 -> s3.putObject(
+                    (s3, condition) -> s3.putObject(
                             put -> put.bucket(object.bucket())
                                     .key(object.key())
+                                    .ifNoneMatch(condition)
                                     .serverSideEncryption(encryption)
                                     .ssekmsKeyId(kmsKeyId)
                                     .contentMD5(md5()),
@@ -99,10 +100,11 @@ final class S3Upload implements Upload {
         }
         uploadPart();
         try {
-            storage.call(
+            storage.create(
                     object,
-                    s3 -> s3.completeMultipartUpload(complete -> complete.bucket(object.bucket())
+                    (s3, condition) -> s3.completeMultipartUpload(complete -> complete.bucket(object.bucket())
                             .key(object.key())
+                            .ifNoneMatch(condition)
                             .uploadId(uploadId)
                             .multipartUpload(upload -> upload.parts(parts))));
         } catch (StoreUnavailableException failure) {

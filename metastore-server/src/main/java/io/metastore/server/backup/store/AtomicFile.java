@@ -41,14 +41,17 @@ final class AtomicFile implements Upload {
             unforcedBytes = 0;
             channel.force(false);
         }
+        Activity.report();
     }
 
     @Override
     public void commit() throws IOException {
         channel.force(true);
+        Activity.report();
         channel.close();
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         Fsync.force(file.resolveSibling("."));
+        Activity.report();
     }
 
     @Override

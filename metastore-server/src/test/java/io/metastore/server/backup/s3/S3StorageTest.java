@@ -53,8 +53,11 @@ class S3StorageTest {
         });
         server.start();
         String endpoint = "http://127.0.0.1:" + server.getAddress().getPort();
-        storage = BackupStorage.s3(
-                new S3Config("bucket", "p", endpoint, "us-east-1", "auto", "", "aws:kms", "k"), Duration.ofSeconds(30));
+        storage = new S3Storage(
+                new S3Config("bucket", "p", endpoint, "us-east-1", "auto", "", "aws:kms", "k"),
+                Duration.ofSeconds(30),
+                HttpTransport.IDLE_TIMEOUT,
+                Map.of());
         file = storage.root().resolve("f");
     }
 

@@ -1,0 +1,106 @@
+package io.metastore.server.backup.s3;
+
+import io.metastore.server.config.S3Config;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import software.amazon.awssdk.profiles.Profile;
+import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.profiles.ProfileFileLocation;
+
+/** The flags, AWS variables and file contents that configure a client. Two instances are equal unless a file changed. */
+record S3Settings(
+        S3Config config, Map<String, String> environment, String credentialsText, String configText, String caText) {
+
+    static S3Settings read(S3Config config, Map<String, String> environment) throws IOException {
+        String caFile = caFile(config, environment);
+        return new S3Settings(
+                config,
+                environment,
+                readIfPresent(ProfileFileLocation.credentialsFilePath()),
+                readIfPresent(ProfileFileLocation.configurationFilePath()),
+                caFile.isEmpty() ? "" : readText(Path.of(caFile)));
+    }
+
+    /** As in the SDK, an unreadable file counts as absent: the home directory may belong to another user. */
+    private static String readIfPresent(Path file) throws IOException {
+        return Files.isRegularFile(file) && Files.isReadable(file) ? readText(file) : "";
+    }
+
+    /** Drops carriage returns and byte order marks, also those between concatenated files. */
+    static String readText(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        char mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
+        if (mark == 0x3082) { // a DER certificate
+            return "-----BEGIN CERTIFICATE-----\n" + Base64.getMimeEncoder().encodeToString(bytes)
+                    + "\n-----END CERTIFICATE-----\n";
+        }
+        return new String(bytes, mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
+                .replaceAll("[\\x{FEFF}\\r]", "");
+    }
+
+    /** Empty for the JVM's default trust. */
+    String caFile() {
+        return caFile(config, environment);
+    }
+
+    private static String caFile(S3Config config, Map<String, String> environment) {
+        return config.caFile().isEmpty() ? environment.getOrDefault("AWS_CA_BUNDLE", "") : config.caFile();
+    }
+
+    ProfileFile profiles() {
+        return ProfileFile.aggregator()
+                .addFile(parse(credentialsText, ProfileFile.Type.CREDENTIALS))
+                .addFile(parse(configText, ProfileFile.Type.CONFIGURATION))
+                .build();
+    }
+
+    private static ProfileFile parse(String text, ProfileFile.Type type) {
+        return ProfileFile.builder()
+                .content(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)))
+                .type(type)
+                .build();
+    }
+
+    String profileName() {
+        return get("aws.profile", "AWS_PROFILE").orElse("default");
+    }
+
+    Optional<String> get(String property, String variable) {
+        return Optional.ofNullable(System.getProperty(property, environment.get(variable)))
+                .map(String::strip)
+                .filter(value -> !value.isEmpty());
+    }
+
+    Optional<URI> s3Endpoint() {
+        return config.endpoint().isEmpty() ? endpoint("S3") : Optional.of(URI.create(config.endpoint()));
+    }
+
+    /** The configured endpoint of {@code S3} or {@code Sts}, in the order of precedence that all AWS SDKs use. */
+    Optional<URI> endpoint(String service) {
+        ProfileFile profiles = profiles();
+        Optional<Profile> profile = profiles.profile(profileName());
+        String key = service.toLowerCase(Locale.ROOT) + ".endpoint_url";
+        return get("aws.endpointUrl" + service, "AWS_ENDPOINT_URL_" + service.toUpperCase(Locale.ROOT))
+                .or(() -> get("aws.endpointUrl", "AWS_ENDPOINT_URL"))
+                .or(() -> profile.flatMap(each -> each.property("services"))
+                        .flatMap(name -> profiles.getSection("services", name))
+                        .flatMap(section -> section.property(key)))
+                .or(() -> profile.flatMap(each -> each.property(key).or(() -> each.property("endpoint_url"))))
+                .map(URI::create);
+    }
+
+    /** Omits the files and variables, which hold secrets. */
+    @Override
+    public String toString() {
+        return config.toString();
+    }
+}

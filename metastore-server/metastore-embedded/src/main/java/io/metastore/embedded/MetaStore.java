@@ -158,6 +158,7 @@ public final class MetaStore implements AutoCloseable {
     /** Transfers Raft leadership and stops the member. Watches fail; leases and locks that are still open expire. Idempotent. */
     @Override
     public void close() {
+        runtime.drain();
         member.close();
         release();
     }
@@ -316,22 +317,22 @@ public final class MetaStore implements AutoCloseable {
                 all.putIfAbsent(Flag.ADVERTISE_CLIENT_URLS, clientUrls);
             }
             if (!all.getOrDefault(Flag.DATA_DIR, "").isEmpty()) {
-                return new MetaStore(launch(all), null);
+                return new MetaStore(launch(all, false), null);
             }
             TempDirectory temporary = TempDirectory.create();
             all.put(Flag.DATA_DIR, temporary.path().toString());
             all.putIfAbsent(Flag.UNSAFE_NO_FSYNC, "true"); // no later start reads this directory
             try {
-                return new MetaStore(launch(all), temporary);
+                return new MetaStore(launch(all, true), temporary);
             } catch (RuntimeException invalid) {
                 temporary.close();
                 throw invalid;
             }
         }
 
-        private LocalMember launch(Map<Flag, String> all) {
+        private LocalMember launch(Map<Flag, String> all, boolean isTemporary) {
             if (joinThrough != null) {
-                return Join.start(joinThrough, all, Set.of());
+                return Join.start(joinThrough, all, Set.of(), isTemporary);
             }
             String advertised = all.get(Flag.INITIAL_ADVERTISE_PEER_URLS);
             if (advertised == null) {

@@ -2,8 +2,10 @@ package io.metastore.embedded;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.net.InetAddresses;
 import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.internal.ClientRuntime;
+import io.metastore.embedded.internal.ConnectedClient;
 import io.metastore.internal.remote.ClientTls;
 import io.metastore.internal.remote.Endpoint;
 import io.metastore.internal.remote.Login;
@@ -22,6 +24,8 @@ public final class RemoteBuilder {
     private @Nullable Path certificate;
     private @Nullable Path key;
     private @Nullable SSLContext context;
+    private @Nullable String serverName;
+    private @Nullable Duration refreshInterval;
     private @Nullable String user;
     private String password = "";
     private Duration timeout = ClientRuntime.DEFAULT_TIMEOUT;
@@ -49,6 +53,29 @@ public final class RemoteBuilder {
         return this;
     }
 
+    /**
+     * Enables TLS, and verifies the members' certificates against this host name instead of each endpoint's host.
+     *
+     * @throws IllegalArgumentException if the text is not a host name or IP address
+     */
+    public RemoteBuilder tlsServerName(String name) {
+        if (!name.matches("[\\w.-]+") && !InetAddresses.isUriInetAddress(name)) {
+            throw new IllegalArgumentException(
+                    "expected a TLS server name without a scheme or port, found \"" + name + "\"");
+        }
+        serverName = name;
+        return this;
+    }
+
+    /**
+     * Reads the member list at this interval, and also fails over to the voters' advertised client URLs. The configured
+     * endpoints are kept, and tried first.
+     */
+    public RemoteBuilder refreshEndpoints(Duration interval) {
+        refreshInterval = requireNonNull(interval, "interval");
+        return this;
+    }
+
     /** Logs in as this user, and again whenever the token expires. */
     public RemoteBuilder credentials(String user, String password) {
         this.user = requireNonNull(user, "user");
@@ -65,7 +92,7 @@ public final class RemoteBuilder {
     /**
      * Returns a client that connects in the background, so the cluster may start later.
      *
-     * @throws IllegalArgumentException if an endpoint, a TLS file or the timeout is invalid
+     * @throws IllegalArgumentException if an endpoint, a TLS file or a duration is invalid
      */
     public RemoteClient connect() {
         boolean hasPem = trustedCa != null || certificate != null;
@@ -74,15 +101,15 @@ public final class RemoteBuilder {
         }
         List<Endpoint> members = new ArrayList<>();
         for (String list : endpoints) {
-            for (String endpoint : list.split(",", -1)) {
-                members.add(Endpoint.parse(endpoint, hasPem || context != null));
-            }
+            members.addAll(Endpoint.parseList(list, hasPem || context != null || serverName != null));
         }
         Collections.shuffle(members); // spreads many clients over the members
-        return ClientRuntime.connect(
+        return ConnectedClient.connect(
                 members,
                 context == null ? ClientTls.ofPem(trustedCa, certificate, key) : ClientTls.of(context),
+                serverName,
                 user == null ? null : new Login(user, password),
-                timeout);
+                timeout,
+                refreshInterval);
     }
 }

@@ -49,6 +49,15 @@ public interface AsyncMetaStoreClient {
     /** Fetches the first page of the keys with a prefix. */
     CompletableFuture<Page> scan(String prefix, int pageSize);
 
+    /** Fetches the first page of a query. */
+    default CompletableFuture<Page> read(Query query) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement read()");
+    }
+
+    default CompletableFuture<Long> count(Query query) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement count()");
+    }
+
     CompletableFuture<TxnResult> commit(Txn txn);
 
     CompletableFuture<Void> compact(long revision);
@@ -64,6 +73,14 @@ public interface AsyncMetaStoreClient {
     }
 
     CompletableFuture<Watch> watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener);
+
+    default CompletableFuture<Watch> watchChanges(String key, long fromRevision, Consumer<Change> listener) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchChanges()");
+    }
+
+    default CompletableFuture<Watch> watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchPrefixChanges()");
+    }
 
     CompletableFuture<Lease> grantLease(Duration ttl);
 

@@ -7,6 +7,7 @@ import static java.util.Objects.requireNonNull;
 public final class Condition {
     /** The test that a condition makes. */
     public enum Kind {
+        /** The key exists, and has the {@link Condition#version} if that is not 0. */
         EXISTS,
         VALUE,
         CREATE_REVISION,
@@ -17,12 +18,18 @@ public final class Condition {
     private final String key;
     private final byte[] value;
     private final long revision;
+    private final long version;
 
     private Condition(Kind kind, String key, byte[] value, long revision) {
+        this(kind, key, value, revision, 0);
+    }
+
+    private Condition(Kind kind, String key, byte[] value, long revision, long version) {
         this.kind = kind;
         this.key = requireNonNull(key, "key");
         this.value = value;
         this.revision = revision;
+        this.version = version;
     }
 
     public static Condition exists(String key) {
@@ -53,6 +60,14 @@ public final class Condition {
         return new Condition(Kind.MOD_REVISION, key, new byte[0], revision);
     }
 
+    /** True if the key has this {@link KeyValue#version}. An absent key has version 0. */
+    public static Condition versionIs(String key, long version) {
+        if (version < 0) {
+            throw new IllegalArgumentException("the version must not be negative: " + version);
+        }
+        return version == 0 ? absent(key) : new Condition(Kind.EXISTS, key, new byte[0], 0, version);
+    }
+
     public Kind kind() {
         return kind;
     }
@@ -69,5 +84,10 @@ public final class Condition {
     /** Returns the expected revision; 0 for other kinds. */
     public long revision() {
         return revision;
+    }
+
+    /** Returns the version that an existing key must have, or 0 if any will do. */
+    public long version() {
+        return version;
     }
 }

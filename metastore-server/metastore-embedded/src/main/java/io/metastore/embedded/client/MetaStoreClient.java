@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * A blocking client of an embedded member or, as a {@link RemoteClient}, of a cluster on the network. Thread-safe. An in-process
  * client uses no socket, but passes the same authentication, limits and audit log. It lives as long as its member.
  *
- * <p>Reads are linearizable. Keys and text values are stored as UTF-8. A failed request throws {@link RejectedException} or
+ * <p>Reads are linearizable by default. Keys and text values are stored as UTF-8. A failed request throws {@link RejectedException} or
  * {@link OutcomeUnknownException}; the client never repeats a write that may have been applied.
  */
 public interface MetaStoreClient {
@@ -30,6 +30,15 @@ public interface MetaStoreClient {
 
     /** Returns a client whose locks and leaderships outlive a crashed holder by this long. The default is 10 seconds. */
     MetaStoreClient withLockTtl(Duration ttl);
+
+    /**
+     * Returns a view of the keys under a prefix, such as {@code "app/"}. The view adds the prefix to keys, locks and elections,
+     * and removes it from results. Commit a lock's {@linkplain Lock#guard guard} in the namespace that acquired the lock.
+     * Compaction and {@link #admin} still affect the whole cluster.
+     */
+    default MetaStoreClient withNamespace(String prefix) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement withNamespace()");
+    }
 
     Optional<KeyValue> get(String key);
 
@@ -78,8 +87,18 @@ public interface MetaStoreClient {
         return scan(prefix, 500);
     }
 
-    /** Reads the keys with a prefix in pages of {@code pageSize} keys. */
+    /** Reads the keys with a prefix in pages of at most {@code pageSize} keys. */
     Scan scan(String prefix, int pageSize);
+
+    /** Reads a key, prefix or range with options. */
+    default Scan read(Query query) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement read()");
+    }
+
+    /** Counts keys without fetching them. */
+    default long count(Query query) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement count()");
+    }
 
     TxnResult commit(Txn txn);
 
@@ -102,13 +121,27 @@ public interface MetaStoreClient {
     /** Watches the keys with a prefix from a revision, inclusive. Revision 0 means the next change. */
     Watch watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener);
 
+    /** Like {@link #watch(String, long, Consumer)}, and also fetches the previous version of the key. */
+    default Watch watchChanges(String key, long fromRevision, Consumer<Change> listener) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchChanges()");
+    }
+
+    /** Like {@link #watchPrefix(String, long, Consumer)}, and also fetches the previous version of each key. */
+    default Watch watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchPrefixChanges()");
+    }
+
     /** Creates a lease. It expires after {@code ttl} unless you call {@link Lease#keepAlive}. */
     Lease grantLease(Duration ttl);
 
     /** Waits for a lock. Waiters acquire it in order of arrival. The lock owns all keys under {@code name + "/"}. */
     Lock lock(String name) throws InterruptedException;
 
-    /** Acquires a lock, or returns empty if another holder keeps it for {@code wait}, which may be zero. */
+    /**
+     * Acquires a lock, or returns empty if another holder keeps it for {@code wait}, which may be zero.
+     *
+     * @throws RejectedException if the wait is over and a remote client has no healthy member
+     */
     Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
 
     /** Waits until this caller leads an election, with {@code value} as the value that {@link #leader} returns. */

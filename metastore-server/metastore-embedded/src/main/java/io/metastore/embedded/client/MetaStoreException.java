@@ -13,7 +13,7 @@ public abstract sealed class MetaStoreException extends RuntimeException
         UNAUTHENTICATED,
         /** The user lacks a permission. */
         PERMISSION_DENIED,
-        /** The revision has been compacted, or was lost in a restore. */
+        /** The revision has been compacted, or was lost because the cluster was restored or replaced. */
         COMPACTED,
         /** The lease has expired or was revoked. */
         LEASE_NOT_FOUND,

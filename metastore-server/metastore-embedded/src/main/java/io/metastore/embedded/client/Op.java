@@ -7,6 +7,7 @@ import static java.util.Objects.requireNonNull;
 public final class Op {
     /** The action of an operation. */
     public enum Kind {
+        /** Reads a key or, if {@link Op#isPrefix}, a prefix. */
         GET,
         PUT,
         DELETE,
@@ -17,17 +18,28 @@ public final class Op {
     private final String key;
     private final byte[] value;
     private final long leaseId;
+    private final boolean isPrefix;
 
     private Op(Kind kind, String key, byte[] value, long leaseId) {
+        this(kind, key, value, leaseId, kind == Kind.DELETE_PREFIX);
+    }
+
+    private Op(Kind kind, String key, byte[] value, long leaseId, boolean isPrefix) {
         this.kind = kind;
         this.key = requireNonNull(key, "key");
         this.value = value;
         this.leaseId = leaseId;
+        this.isPrefix = isPrefix;
     }
 
     /** Reads a key for {@link TxnResult#get}. */
     public static Op get(String key) {
         return new Op(Kind.GET, key, new byte[0], 0);
+    }
+
+    /** Reads the keys with a prefix for {@link TxnResult#getPrefix}. They must be UTF-8, and fit in one response. */
+    public static Op getPrefix(String prefix) {
+        return new Op(Kind.GET, prefix, new byte[0], 0, true);
     }
 
     public static Op put(String key, String value) {
@@ -62,6 +74,10 @@ public final class Op {
     /** Returns the key or prefix. */
     public String key() {
         return key;
+    }
+
+    public boolean isPrefix() {
+        return isPrefix;
     }
 
     /** Returns a copy of the value of a put; empty for other kinds. */

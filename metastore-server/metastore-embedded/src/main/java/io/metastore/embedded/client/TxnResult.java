@@ -1,5 +1,8 @@
 package io.metastore.embedded.client;
 
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -8,7 +11,8 @@ import java.util.Optional;
  *
  * @param succeeded whether all conditions were true
  * @param revision the store's revision after the transaction
- * @param reads the result of the last {@link Op#get} of each key in the branch that ran
+ * @param reads the result of the last read of each key in the branch that ran. {@link Op#getPrefix} reads the keys that it
+ *     finds, and the prefix itself.
  */
 public record TxnResult(boolean succeeded, long revision, Map<String, Optional<KeyValue>> reads) {
     public TxnResult {
@@ -26,5 +30,21 @@ public record TxnResult(boolean succeeded, long revision, Map<String, Optional<K
             throw new IllegalArgumentException("the branch that ran did not read the key " + key);
         }
         return read;
+    }
+
+    /**
+     * Returns the keys that {@link Op#getPrefix} found, in byte order.
+     *
+     * @throws IllegalArgumentException if the branch that ran did not read the prefix
+     */
+    public List<KeyValue> getPrefix(String prefix) {
+        if (!reads.containsKey(prefix)) {
+            throw new IllegalArgumentException("the branch that ran did not read the prefix " + prefix);
+        }
+        return reads.values().stream()
+                .flatMap(Optional::stream)
+                .filter(entry -> entry.key().startsWith(prefix))
+                .sorted(Comparator.comparing(KeyValue::keyBytes, Arrays::compareUnsigned))
+                .toList();
     }
 }

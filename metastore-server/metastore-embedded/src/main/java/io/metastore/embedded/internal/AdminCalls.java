@@ -154,7 +154,7 @@ final class AdminCalls implements Admin {
         try {
             rpc.invoker().router().forEachMember(member -> {
                 try {
-                    new AdminCalls(new Rpc(rpc.runtime(), rpc.invoker().withRouter(member))).defragment(revision);
+                    new AdminCalls(Rpc.of(rpc.runtime(), rpc.invoker().withRouter(member))).defragment(revision);
                 } catch (MetaStoreException failure) {
                     failures.add(failure);
                 }

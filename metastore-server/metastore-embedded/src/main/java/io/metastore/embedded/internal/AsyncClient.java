@@ -1,12 +1,14 @@
 package io.metastore.embedded.internal;
 
 import io.metastore.embedded.client.AsyncMetaStoreClient;
+import io.metastore.embedded.client.Change;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Leadership;
 import io.metastore.embedded.client.Lease;
 import io.metastore.embedded.client.Lock;
 import io.metastore.embedded.client.Page;
+import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
@@ -54,17 +56,27 @@ final class AsyncClient implements AsyncMetaStoreClient {
 
     @Override
     public CompletableFuture<Boolean> delete(String key) {
-        return deliver(kv.delete(Keys.single(key)).thenApply(deleted -> deleted > 0));
+        return deliver(kv.delete(rpc.namespace().single(key)).thenApply(deleted -> deleted > 0));
     }
 
     @Override
     public CompletableFuture<Long> deletePrefix(String prefix) {
-        return deliver(kv.delete(Keys.prefix(prefix)));
+        return deliver(kv.delete(rpc.namespace().prefix(prefix)));
     }
 
     @Override
     public CompletableFuture<Page> scan(String prefix, int pageSize) {
-        return deliver(ScanPage.first(rpc, prefix, pageSize));
+        return read(Query.prefix(prefix).inPagesOf(pageSize));
+    }
+
+    @Override
+    public CompletableFuture<Page> read(Query query) {
+        return deliver(ScanPage.first(rpc, query));
+    }
+
+    @Override
+    public CompletableFuture<Long> count(Query query) {
+        return deliver(kv.count(query));
     }
 
     @Override
@@ -79,12 +91,22 @@ final class AsyncClient implements AsyncMetaStoreClient {
 
     @Override
     public CompletableFuture<Watch> watch(String key, long fromRevision, Consumer<WatchEvent> listener) {
-        return deliver(ResumingWatch.open(rpc, Keys.single(key), fromRevision, listener));
+        return deliver(ResumingWatch.open(rpc, rpc.namespace().single(key), fromRevision, listener));
     }
 
     @Override
     public CompletableFuture<Watch> watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener) {
-        return deliver(ResumingWatch.open(rpc, Keys.prefixOrAll(prefix), fromRevision, listener));
+        return deliver(ResumingWatch.open(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+    }
+
+    @Override
+    public CompletableFuture<Watch> watchChanges(String key, long fromRevision, Consumer<Change> listener) {
+        return deliver(ResumingWatch.openChanges(rpc, rpc.namespace().single(key), fromRevision, listener));
+    }
+
+    @Override
+    public CompletableFuture<Watch> watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
+        return deliver(ResumingWatch.openChanges(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override
@@ -94,12 +116,12 @@ final class AsyncClient implements AsyncMetaStoreClient {
 
     @Override
     public CompletableFuture<Lock> lock(String name) {
-        return Futures.deliver(Candidate.acquire(rpc, name, "", lockTtl), rpc.runtime()::runListener);
+        return Acquisition.deliver(Candidate.acquire(rpc, name, "", lockTtl), rpc.runtime()::runListener);
     }
 
     @Override
     public CompletableFuture<Leadership> campaign(String election, String value) {
-        return Futures.deliver(Candidate.acquire(rpc, election, value, lockTtl), rpc.runtime()::runListener);
+        return Acquisition.deliver(Candidate.acquire(rpc, election, value, lockTtl), rpc.runtime()::runListener);
     }
 
     @Override

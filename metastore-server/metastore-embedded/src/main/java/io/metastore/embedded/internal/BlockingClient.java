@@ -5,12 +5,14 @@ import static io.metastore.embedded.internal.Futures.awaitInterruptibly;
 
 import io.metastore.embedded.client.Admin;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
+import io.metastore.embedded.client.Change;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Leadership;
 import io.metastore.embedded.client.Lease;
 import io.metastore.embedded.client.Lock;
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.Scan;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
@@ -53,7 +55,10 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public MetaStoreClient withCredentials(String user, String password) {
-        return new BlockingClient(new Rpc(rpc.runtime(), rpc.invoker().withLogin(new Login(user, password))), lockTtl);
+        return new BlockingClient(
+                Rpc.of(rpc.runtime(), rpc.invoker().withLogin(new Login(user, password)))
+                        .in(rpc.namespace()),
+                lockTtl);
     }
 
     @Override
@@ -64,6 +69,11 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
     @Override
     public MetaStoreClient withLockTtl(Duration ttl) {
         return new BlockingClient(rpc, requirePositive(ttl, "time to live"));
+    }
+
+    @Override
+    public MetaStoreClient withNamespace(String prefix) {
+        return new BlockingClient(rpc.in(rpc.namespace().child(prefix)), lockTtl);
     }
 
     @Override
@@ -88,17 +98,27 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public boolean delete(String key) {
-        return await(kv.delete(Keys.single(key))) > 0;
+        return await(kv.delete(rpc.namespace().single(key))) > 0;
     }
 
     @Override
     public long deletePrefix(String prefix) {
-        return await(kv.delete(Keys.prefix(prefix)));
+        return await(kv.delete(rpc.namespace().prefix(prefix)));
     }
 
     @Override
     public Scan scan(String prefix, int pageSize) {
-        return await(ScanPage.first(rpc, prefix, pageSize));
+        return read(Query.prefix(prefix).inPagesOf(pageSize));
+    }
+
+    @Override
+    public Scan read(Query query) {
+        return await(ScanPage.first(rpc, query));
+    }
+
+    @Override
+    public long count(Query query) {
+        return await(kv.count(query));
     }
 
     @Override
@@ -113,12 +133,22 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public Watch watch(String key, long fromRevision, Consumer<WatchEvent> listener) {
-        return await(ResumingWatch.open(rpc, Keys.single(key), fromRevision, listener));
+        return await(ResumingWatch.open(rpc, rpc.namespace().single(key), fromRevision, listener));
     }
 
     @Override
     public Watch watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener) {
-        return await(ResumingWatch.open(rpc, Keys.prefixOrAll(prefix), fromRevision, listener));
+        return await(ResumingWatch.open(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+    }
+
+    @Override
+    public Watch watchChanges(String key, long fromRevision, Consumer<Change> listener) {
+        return await(ResumingWatch.openChanges(rpc, rpc.namespace().single(key), fromRevision, listener));
+    }
+
+    @Override
+    public Watch watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
+        return await(ResumingWatch.openChanges(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override

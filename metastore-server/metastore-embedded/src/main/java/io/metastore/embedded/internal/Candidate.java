@@ -15,6 +15,7 @@ import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
+import io.metastore.internal.remote.Connectivity;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +52,7 @@ final class Candidate implements Leadership, Futures.Releasable {
     }
 
     /** Completes when the lock is held. Cancelling the result leaves the queue. */
-    static CompletableFuture<Candidate> acquire(Rpc rpc, String name, String value, Duration ttl) {
+    static Acquisition<Candidate> acquire(Rpc rpc, String name, String value, Duration ttl) {
         return enqueue(rpc, new Request(prefix(name), requireNonNull(value, "value"), () -> {}), ttl);
     }
 
@@ -61,33 +62,50 @@ final class Candidate implements Leadership, Futures.Releasable {
         CompletableFuture<Void> contended = new CompletableFuture<>();
         CompletableFuture<Candidate> acquired =
                 enqueue(rpc, new Request(prefix(name), "", () -> contended.complete(null)), ttl);
-        Future<?> timer = rpc.runtime().schedule(wait, () -> contended.thenRun(() -> acquired.cancel(false)));
+        Future<?> timer = rpc.runtime().schedule(wait, () -> {
+            contended.thenRun(() -> acquired.cancel(false));
+            failInOutage(rpc, acquired);
+        });
         acquired.whenComplete((candidate, failure) -> timer.cancel(false));
         return acquired;
     }
 
+    /** A free lock takes several requests, which may outlast a short wait. That is no reason to wait for a failover. */
+    private static void failInOutage(Rpc rpc, CompletableFuture<Candidate> acquired) {
+        Connectivity state = rpc.invoker().router().connectivity();
+        if (state == Connectivity.DISCONNECTED || state == Connectivity.DEGRADED) {
+            acquired.completeExceptionally(new RejectedException(
+                    Reason.UNAVAILABLE, "the wait for the lock is over, and no healthy member is reachable"));
+        } else if (!acquired.isDone()) {
+            rpc.runtime().retryLater(() -> failInOutage(rpc, acquired));
+        }
+    }
+
     static CompletableFuture<Optional<String>> leader(Rpc rpc, String name) {
-        RangeRequest oldest =
-                byAge(prefix(name), RangeRequest.SortOrder.ASCEND).setLimit(1).build();
+        RangeRequest oldest = byAge(rpc, prefix(name), RangeRequest.SortOrder.ASCEND)
+                .setLimit(1)
+                .build();
         return rpc.call(KVGrpc.getRangeMethod(), oldest)
-                .thenApply(response -> StoredKeyValue.first(response).map(KeyValue::value));
+                .thenApply(response -> rpc.namespace().first(response).map(KeyValue::value));
     }
 
     private static String prefix(String name) {
         return Keys.encode(name).toStringUtf8() + "/";
     }
 
-    private static RangeRequest.Builder byAge(String prefix, RangeRequest.SortOrder order) {
-        return Keys.prefix(prefix)
+    private static RangeRequest.Builder byAge(Rpc rpc, String prefix, RangeRequest.SortOrder order) {
+        return rpc.namespace()
+                .prefix(prefix)
                 .range()
                 .setSortTarget(RangeRequest.SortTarget.CREATE)
                 .setSortOrder(order);
     }
 
-    private static CompletableFuture<Candidate> enqueue(Rpc rpc, Request request, Duration ttl) {
-        CompletableFuture<Candidate> acquired = new CompletableFuture<>();
+    private static Acquisition<Candidate> enqueue(Rpc rpc, Request request, Duration ttl) {
+        Acquisition<Candidate> acquired = new Acquisition<>();
         GrantedLease.grant(rpc, ttl).whenComplete((lease, failure) -> {
             if (failure == null) {
+                acquired.attach(lease);
                 new Candidate(rpc, request, lease, acquired).start();
             } else {
                 acquired.completeExceptionally(failure);
@@ -137,7 +155,7 @@ final class Candidate implements Leadership, Futures.Releasable {
     }
 
     private CompletableFuture<Void> checkQueue() {
-        RangeRequest selfAndPredecessor = byAge(request.prefix(), RangeRequest.SortOrder.DESCEND)
+        RangeRequest selfAndPredecessor = byAge(rpc, request.prefix(), RangeRequest.SortOrder.DESCEND)
                 .setMaxCreateRevision(createRevision)
                 .setLimit(2)
                 .build();

@@ -3,13 +3,8 @@ package io.metastore.embedded.internal;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
-import io.metastore.embedded.client.RemoteClient;
 import io.metastore.internal.remote.CallTimer;
-import io.metastore.internal.remote.ClientTls;
-import io.metastore.internal.remote.Endpoint;
-import io.metastore.internal.remote.FailoverRouter;
 import io.metastore.internal.remote.Invoker;
-import io.metastore.internal.remote.Login;
 import io.metastore.internal.remote.Router;
 import java.time.Duration;
 import java.util.List;
@@ -24,38 +19,49 @@ import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
-import org.jspecify.annotations.Nullable;
 
 /** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
 public final class ClientRuntime implements AutoCloseable {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration DEFAULT_LOCK_TTL = Duration.ofSeconds(10);
+    static final Duration DEFAULT_LOCK_TTL = Duration.ofSeconds(10);
+    /** How long closing waits for leases to be revoked. After that, they expire. */
+    public static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
     /** Runs renewals, retries and timeouts, and never application code. */
     private final CallTimer timer = new CallTimer(daemons("timer"));
-    /** Has at most one task for each watch, lease or lock, so that a blocked listener delays no other. */
+    /** Has at most one task for each stream, lease or lock, so that a blocked listener delays no other. */
     private final ExecutorService listeners = Executors.newCachedThreadPool(daemons("listener"));
     /** A fork-join pool adds a thread while a callback waits for another request. */
     private final ExecutorService callbacks =
             new ForkJoinPool(Math.max(4, Runtime.getRuntime().availableProcessors()), CallbackThread::new, null, true);
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
+    private final Set<CompletableFuture<?>> revocations = ConcurrentHashMap.newKeySet();
+    private final ListenerPool watchListeners = new ListenerPool(daemons("watch"), timer);
+    private final ScanOrigins scanOrigins = new ScanOrigins();
     private volatile boolean closed;
 
     /** Creates an in-process client. */
     public MetaStoreClient newClient(Router router) {
-        return new BlockingClient(new Rpc(this, new Invoker(router, timer, null, DEFAULT_TIMEOUT)), DEFAULT_LOCK_TTL);
+        return new BlockingClient(Rpc.of(this, new Invoker(router, timer, null, DEFAULT_TIMEOUT)), DEFAULT_LOCK_TTL);
     }
 
-    /** Creates a remote client with a runtime of its own. */
-    public static RemoteClient connect(
-            List<Endpoint> endpoints, ClientTls tls, @Nullable Login login, Duration timeout) {
-        BlockingClient.requirePositive(timeout, "timeout");
-        ClientRuntime runtime = new ClientRuntime();
-        FailoverRouter router = FailoverRouter.start(endpoints, tls, runtime.timer.executor());
-        return new ConnectedClient(
-                new Rpc(runtime, new Invoker(router, runtime.timer, login, timeout)), DEFAULT_LOCK_TTL, router);
+    CallTimer timer() {
+        return timer;
+    }
+
+    ListenerPool watchListeners() {
+        return watchListeners;
+    }
+
+    ScanOrigins scanOrigins() {
+        return scanOrigins;
+    }
+
+    /** Whether even revocations are rejected. */
+    boolean isStopped() {
+        return timer.executor().isShutdown();
     }
 
     boolean isClosed() {
@@ -100,7 +106,22 @@ public final class ClientRuntime implements AutoCloseable {
 
     /** Stops all watches, lease renewals and lock waiters. */
     public void abortAll() {
+        scanOrigins.clear();
         lifetimes.forEach(lifetime -> lifetime.completeExceptionally(closedError()));
+    }
+
+    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
+    void awaitOnClose(CompletableFuture<?> revocation) {
+        revocations.add(revocation);
+        revocation.whenComplete((done, failure) -> revocations.remove(revocation));
+    }
+
+    /** Rejects new requests, takes lock waiters out of their queues, and waits for the revocations in flight. */
+    public void drain() {
+        closed = true;
+        abortAll();
+        Futures.awaitQuietly(
+                CompletableFuture.allOf(revocations.toArray(CompletableFuture<?>[]::new)), RELEASE_TIMEOUT);
     }
 
     /** Call after the members have stopped or the connection is closed. */
@@ -109,6 +130,8 @@ public final class ClientRuntime implements AutoCloseable {
         closed = true;
         abortAll();
         timer.close();
+        List.copyOf(revocations).forEach(revocation -> revocation.complete(null));
+        watchListeners.shutdown();
         listeners.shutdown();
         callbacks.shutdown();
     }

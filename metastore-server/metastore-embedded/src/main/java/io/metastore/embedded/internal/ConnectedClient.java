@@ -1,22 +1,69 @@
 package io.metastore.embedded.internal;
 
-import io.metastore.embedded.client.RemoteClient;
-import io.metastore.internal.remote.FailoverRouter;
-import java.time.Duration;
+import static java.util.Objects.requireNonNull;
 
-/** The client that owns a remote connection. */
-final class ConnectedClient extends BlockingClient implements RemoteClient {
+import io.metastore.embedded.client.ConnectionState;
+import io.metastore.embedded.client.RemoteClient;
+import io.metastore.embedded.client.Watch;
+import io.metastore.internal.remote.ClientTls;
+import io.metastore.internal.remote.Endpoint;
+import io.metastore.internal.remote.FailoverRouter;
+import io.metastore.internal.remote.Invoker;
+import io.metastore.internal.remote.Login;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The client that owns a remote connection and its runtime. */
+public final class ConnectedClient extends BlockingClient implements RemoteClient {
     private final ClientRuntime runtime;
     private final FailoverRouter router;
+    private final ConnectionStates states;
 
-    ConnectedClient(Rpc rpc, Duration lockTtl, FailoverRouter router) {
-        super(rpc, lockTtl);
+    private ConnectedClient(Rpc rpc, FailoverRouter router) {
+        super(rpc, ClientRuntime.DEFAULT_LOCK_TTL);
         this.runtime = rpc.runtime();
         this.router = router;
+        this.states = new ConnectionStates(runtime, router);
+        router.onConnectivityChange(states::publish);
+    }
+
+    public static RemoteClient connect(
+            List<Endpoint> endpoints,
+            ClientTls tls,
+            @Nullable String serverName,
+            @Nullable Login login,
+            Duration timeout,
+            @Nullable Duration refreshInterval) {
+        requirePositive(timeout, "timeout");
+        if (refreshInterval != null) {
+            requirePositive(refreshInterval, "refresh interval");
+        }
+        ClientRuntime runtime = new ClientRuntime();
+        FailoverRouter router =
+                FailoverRouter.start(endpoints, tls, serverName, runtime.timer().executor());
+        Rpc rpc = Rpc.of(runtime, new Invoker(router, runtime.timer(), login, timeout));
+        if (refreshInterval != null) {
+            new EndpointRefresh(rpc, router, endpoints.stream().anyMatch(Endpoint::tls), refreshInterval).run();
+        }
+        return new ConnectedClient(rpc, router);
+    }
+
+    @Override
+    public ConnectionState connectionState() {
+        return states.current();
+    }
+
+    @Override
+    public Watch watchConnection(Consumer<ConnectionState> listener) {
+        return states.subscribe(requireNonNull(listener, "listener"));
     }
 
     @Override
     public void close() {
+        runtime.drain();
+        states.publish();
         router.close();
         runtime.close();
     }

@@ -3,7 +3,6 @@ package io.metastore.embedded.internal;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
@@ -18,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Classifies failures. Only errors that prove that a request was not applied count as rejections. */
 final class Errors {
-    /** The texts of grpc-go and grpc-java. They concern the request, because this client accepts responses of any size. */
-    private static final Pattern TOO_LARGE =
-            Pattern.compile("grpc: received message larger than max|gRPC message exceeds maximum size");
+    /** The texts of grpc-go, grpc-java and nginx. They concern the request, because this client accepts responses of any size. */
+    private static final Pattern TOO_LARGE = Pattern.compile(
+            "grpc: received message larger than max|gRPC message exceeds maximum size|HTTP status code 413");
 
     private Errors() {}
 
@@ -31,9 +30,8 @@ final class Errors {
 
     static MetaStoreException of(CallException failure, Object request) {
         String message = String.valueOf(failure.getMessage());
-        // The member also sends this error when it has applied a transaction and has no memory for the response.
-        boolean overloaded = request instanceof TxnRequest
-                && failure.error() == EtcdError.TOO_MANY_REQUESTS
+        boolean overloaded = failure.error() == EtcdError.TOO_MANY_REQUESTS
+                && !Idempotence.isSafeAfterOverload(request)
                 && !failure.isUnprocessed();
         Reason rejection = overloaded ? null : rejection(failure);
         if (rejection != null) {
@@ -53,7 +51,11 @@ final class Errors {
     /** Converts the reason that the member gives for cancelling a watch. */
     static CallException ofCancellation(WatchResponse cancelled) {
         String message = cancelled.getCancelReason().replaceFirst("^rpc error: .* desc = ", "");
-        return new CallException(Status.INVALID_ARGUMENT.withDescription(message), CallException.Stage.SENT);
+        // etcd's gRPC proxy reports the failures of its own connection like this, or without a reason.
+        boolean isTransient = message.isEmpty() || cancelled.getCancelReason().contains("code = Unavailable");
+        return new CallException(
+                (isTransient ? Status.UNAVAILABLE : Status.INVALID_ARGUMENT).withDescription(message),
+                CallException.Stage.SENT);
     }
 
     private static @Nullable Reason rejection(CallException failure) {
@@ -90,6 +92,19 @@ final class Errors {
                     default -> null;
                 };
         };
+    }
+
+    static RejectedException replaced(long before, long now) {
+        return new RejectedException(
+                Reason.COMPACTED,
+                "cluster " + Long.toHexString(before) + " was replaced by cluster " + Long.toHexString(now)
+                        + ", whose revisions may not continue its history");
+    }
+
+    /** Whether a request or response exceeded a gRPC message limit of the member or a proxy. */
+    static boolean isTooLarge(Throwable failure) {
+        String message = String.valueOf(unwrap(failure).getMessage());
+        return message.contains("message larger than max") || message.contains("message exceeds maximum size");
     }
 
     static Throwable unwrap(Throwable failure) {

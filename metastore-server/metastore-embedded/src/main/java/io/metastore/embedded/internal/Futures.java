@@ -1,16 +1,20 @@
 package io.metastore.embedded.internal;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.RejectedException;
 import java.time.Duration;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** Passes results from the member's threads to the application's. */
-final class Futures {
+public final class Futures {
     private Futures() {}
 
     /** Waits for a request. An interrupt leaves its outcome unknown. */
@@ -43,7 +47,11 @@ final class Futures {
 
     /** Returns a future that completes on {@code executor}. If the application completes it first, the request is abandoned. */
     static <T> CompletableFuture<T> deliver(CompletableFuture<? extends T> request, Executor executor) {
-        CompletableFuture<T> result = new CompletableFuture<>();
+        return deliver(request, executor, new CompletableFuture<>());
+    }
+
+    static <T> CompletableFuture<T> deliver(
+            CompletableFuture<? extends T> request, Executor executor, CompletableFuture<T> result) {
         request.whenComplete((value, failure) -> executor.execute(() -> {
             if (failure != null) {
                 result.completeExceptionally(Errors.unwrap(failure));
@@ -51,13 +59,29 @@ final class Futures {
                 abandon(request);
             }
         }));
-        result.whenComplete((value, failure) -> request.cancel(false));
+        result.whenComplete((value, failure) -> {
+            if (failure == null) {
+                request.cancel(false);
+            } else {
+                abandon(request);
+            }
+        });
         return result;
     }
 
     /** Like {@link #deliver} for a state that the application may poll: once it is reached, the result is complete. */
     static <T> CompletableFuture<T> observe(CompletableFuture<T> state, Executor executor) {
         return deliver(state, state.isDone() ? Runnable::run : executor);
+    }
+
+    /** Waits despite interrupts, for a step of closing. Returns whether the step has completed, normally or not. */
+    public static boolean awaitQuietly(CompletableFuture<?> step, Duration limit) {
+        try {
+            Uninterruptibles.getUninterruptibly(step, TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
+            return true;
+        } catch (ExecutionException | CancellationException | TimeoutException reportedByTheStep) {
+            return step.isDone();
+        }
     }
 
     /** Restores the interrupt flag and returns the exception to throw. */

@@ -4,13 +4,13 @@ import com.google.common.collect.Comparators;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.embedded.client.Lease;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -33,13 +33,13 @@ final class GrantedLease implements Lease, Futures.Releasable {
     private final AtomicBoolean keptAlive = new AtomicBoolean();
     private final AtomicBoolean released = new AtomicBoolean();
     private final CompletableFuture<Void> revoked = new CompletableFuture<>();
+    private final CompletableFuture<Void> firstRenewal = new CompletableFuture<>();
     private final AtomicLong renewedNanos;
 
     private GrantedLease(Rpc rpc, LeaseGrantResponse granted, long sentNanos) {
-
         this.id = granted.getID();
         this.ttl = Duration.ofSeconds(granted.getTTL());
-        // A renewal or revocation that takes longer than the time to live is pointless.
+        // A revocation that takes longer than the time to live is pointless.
         this.rpc = rpc.withTimeout(Comparators.min(rpc.timeout(), ttl));
         this.renewedNanos = new AtomicLong(sentNanos);
         this.lifetime = rpc.runtime().newLifetime();
@@ -68,8 +68,12 @@ final class GrantedLease implements Lease, Futures.Releasable {
 
     /** A grant that waited for an election has used up much of its local deadline, so it is renewed first. */
     private CompletableFuture<GrantedLease> start() {
-        CompletableFuture<Void> fresh =
-                age().compareTo(renewalInterval()) > 0 ? renew() : CompletableFuture.completedFuture(null);
+        CompletableFuture<?> fresh = CompletableFuture.completedFuture(null);
+        if (age().compareTo(renewalInterval()) > 0) {
+            rpc.renewer().renew(this);
+            rpc.runtime().schedule(rpc.timeout(), () -> firstRenewal.complete(null));
+            fresh = CompletableFuture.anyOf(firstRenewal, lifetime);
+        }
         return fresh.handle((done, failure) -> {
             new Timer(this::checkDeadline).run();
             return this;
@@ -95,9 +99,10 @@ final class GrantedLease implements Lease, Futures.Releasable {
     @Override
     public Lease keepAlive() {
         if (keptAlive.compareAndSet(false, true)) {
-            // Does not wait for the previous renewal, which may be stuck on a failed leader.
             new Timer(() -> {
-                        renewWithRetries(System.nanoTime());
+                        if (!lifetime.isDone()) {
+                            rpc.renewer().renew(this);
+                        }
                         return renewalInterval();
                     })
                     .run();
@@ -105,36 +110,20 @@ final class GrantedLease implements Lease, Futures.Releasable {
         return this;
     }
 
-    /** Retries until the next regular renewal takes over. */
-    private void renewWithRetries(long firstNanos) {
-        if (lifetime.isDone()
-                || System.nanoTime() - firstNanos > renewalInterval().toNanos()) {
-            return;
+    /** etcd's gRPC proxy can report the remaining time, instead of a renewal for the whole time to live. */
+    void onRenewed(long sentNanos, long remainingSeconds) {
+        if (remainingSeconds > 0) {
+            long nanos = sentNanos - TimeUnit.SECONDS.toNanos(Math.max(0, ttl.toSeconds() - remainingSeconds));
+            renewedNanos.updateAndGet(last -> nanos - last > 0 ? nanos : last);
+        } else {
+            lifetime.complete(null);
         }
-        renew().whenComplete((done, failure) -> {
-            if (failure == null) {
-                return;
-            }
-            if (Errors.isTransient(failure)) {
-                rpc.runtime().retryLater(() -> renewWithRetries(firstNanos));
-            } else if (!lifetime.isDone()) {
-                LOG.warn("failed to renew lease {}", Long.toHexString(id), failure);
-            }
-        });
+        firstRenewal.complete(null);
     }
 
-    private CompletableFuture<Void> renew() {
-        long sentNanos = System.nanoTime();
-        return rpc.call(
-                        LeaseGrpc.getLeaseKeepAliveMethod(),
-                        LeaseKeepAliveRequest.newBuilder().setID(id).build())
-                .thenAccept(response -> {
-                    if (response.getTTL() > 0) {
-                        renewedNanos.updateAndGet(last -> sentNanos - last > 0 ? sentNanos : last);
-                    } else {
-                        lifetime.complete(null);
-                    }
-                });
+    /** Completes when {@link #release} has succeeded or given up. */
+    CompletableFuture<Void> whenRevoked() {
+        return revoked;
     }
 
     @Override
@@ -169,6 +158,7 @@ final class GrantedLease implements Lease, Futures.Releasable {
         if (!released.compareAndSet(false, true)) {
             return;
         }
+        rpc.runtime().awaitOnClose(revoked);
         lifetime.complete(null);
         rpc.call(
                         LeaseGrpc.getLeaseRevokeMethod(),
@@ -189,7 +179,7 @@ final class GrantedLease implements Lease, Futures.Releasable {
     @Override
     public void close() {
         release();
-        revoked.join();
+        Futures.awaitQuietly(revoked, rpc.timeout());
     }
 
     /** Repeats a task, after the delay that the task returns, until the lease is lost. */

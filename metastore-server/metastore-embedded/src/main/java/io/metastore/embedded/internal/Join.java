@@ -55,16 +55,21 @@ public final class Join {
         flags.put(Flag.PROMOTE_WHEN_READY, "true");
     }
 
-    /** Blocks until the member is in the member list, and starts it in the background. It is ready once it votes. */
-    public static LocalMember start(MetaStoreClient cluster, Map<Flag, String> flags, Set<URI> blockedPeers) {
+    /**
+     * Blocks until the member is in the member list, and starts it in the background. It is ready once it votes.
+     *
+     * @param isTemporary whether the data directory is discarded, so that no later start can complete this join
+     */
+    public static LocalMember start(
+            MetaStoreClient cluster, Map<Flag, String> flags, Set<URI> blockedPeers, boolean isTemporary) {
         try {
-            return new Join(cluster, flags).start(blockedPeers);
+            return new Join(cluster, flags).start(blockedPeers, isTemporary);
         } catch (MetaStoreException | StartException | IOException failure) {
             throw new StartupException("cannot join the cluster: " + failure.getMessage(), failure);
         }
     }
 
-    private LocalMember start(Set<URI> blockedPeers) throws StartException, IOException {
+    private LocalMember start(Set<URI> blockedPeers, boolean isTemporary) throws StartException, IOException {
         LocalMember.configure(flags); // rejects invalid flags before the cluster is changed
         Optional<Identity> stored = storedIdentity();
         if (stored.isPresent()) {
@@ -79,7 +84,7 @@ public final class Join {
                                 Flag.INITIAL_CLUSTER, "," + Long.toHexString(member.id()) + "=" + url, String::concat));
             }
         }
-        return new LocalMember(flags, blockedPeers, Join::awaitPromotion, () -> undo(self));
+        return new LocalMember(flags, blockedPeers, Join::awaitPromotion, () -> undo(self, isTemporary));
     }
 
     private Optional<Identity> storedIdentity() throws StartException, IOException {
@@ -148,9 +153,9 @@ public final class Join {
     }
 
     /** Undoes the MemberAdd, because a learner that never starts would block other joins. */
-    private void undo(Entry self) {
+    private void undo(Entry self, boolean isTemporary) {
         try {
-            if (self.added() && storedIdentity().isEmpty()) {
+            if (self.added() && (isTemporary || storedIdentity().isEmpty())) {
                 cluster.admin().remove(self.id());
             }
         } catch (MetaStoreException | StartException | IOException failure) {

@@ -7,22 +7,7 @@ import io.metastore.api.rpc.RangeRequest;
 /** A key range in etcd's encoding. An empty {@code end} selects the single key {@code start}. */
 record Keys(ByteString start, ByteString end) {
     /** As a start, the lowest key; as an end, no upper bound. */
-    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
-
-    static Keys single(String key) {
-        return new Keys(encode(key), ByteString.EMPTY);
-    }
-
-    static Keys prefixOrAll(String prefix) {
-        return prefix.isEmpty() ? new Keys(ZERO, ZERO) : prefix(prefix);
-    }
-
-    static Keys prefix(String prefix) {
-        ByteString start = encode(prefix);
-        byte[] end = start.toByteArray();
-        end[end.length - 1]++; // cannot overflow: UTF-8 has no byte 0xff
-        return new Keys(start, ByteString.copyFrom(end));
-    }
+    static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     static ByteString encode(String key) {
         if (key.isEmpty()) {

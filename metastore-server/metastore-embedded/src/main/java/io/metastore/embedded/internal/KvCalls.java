@@ -6,12 +6,15 @@ import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeResponse;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
 import java.util.HashMap;
@@ -25,8 +28,21 @@ record KvCalls(Rpc rpc) {
     static final long NO_LEASE = 0;
 
     CompletableFuture<Optional<KeyValue>> get(String key) {
-        return rpc.call(KVGrpc.getRangeMethod(), Keys.single(key).range().build())
-                .thenApply(StoredKeyValue::first);
+        return rpc.call(
+                        KVGrpc.getRangeMethod(),
+                        rpc.namespace().single(key).range().build())
+                .thenApply(rpc.namespace()::first);
+    }
+
+    CompletableFuture<Long> count(Query query) {
+        RangeRequest request = rpc.namespace()
+                .select(query)
+                .range()
+                .setRevision(query.revision())
+                .setSerializable(query.isSerializable())
+                .setCountOnly(true)
+                .build();
+        return rpc.call(KVGrpc.getRangeMethod(), request).thenApply(RangeResponse::getCount);
     }
 
     CompletableFuture<Long> put(String key, byte[] value, long leaseId) {
@@ -68,27 +84,34 @@ record KvCalls(Rpc rpc) {
         return rpc.call(KVGrpc.getTxnMethod(), request.build()).thenApply(response -> result(txn, response));
     }
 
-    private static TxnResult result(Txn txn, TxnResponse response) {
+    private TxnResult result(Txn txn, TxnResponse response) {
         List<Op> branch = response.getSucceeded() ? txn.onSuccess() : txn.onFailure();
         Map<String, Optional<KeyValue>> reads = new HashMap<>();
         for (int i = 0; i < branch.size(); i++) {
-            if (branch.get(i).kind() == Op.Kind.GET) {
-                reads.put(
-                        branch.get(i).key(),
-                        StoredKeyValue.first(response.getResponses(i).getResponseRange()));
+            Op op = branch.get(i);
+            if (op.kind() == Op.Kind.GET) {
+                if (op.isPrefix()) {
+                    reads.replaceAll((key, earlier) -> key.startsWith(op.key()) ? Optional.empty() : earlier);
+                }
+                reads.put(op.key(), Optional.empty());
+                rpc.namespace()
+                        .all(response.getResponses(i).getResponseRange())
+                        .forEach(entry -> reads.put(entry.key(), Optional.of(entry)));
             }
         }
         return new TxnResult(response.getSucceeded(), response.getHeader().getRevision(), reads);
     }
 
-    private static Compare.Builder compare(Condition condition) {
-        Compare.Builder compare =
-                Compare.newBuilder().setKey(Keys.encode(condition.key())).setResult(Compare.CompareResult.EQUAL);
+    private Compare.Builder compare(Condition condition) {
+        Compare.Builder compare = Compare.newBuilder()
+                .setKey(rpc.namespace().encode(condition.key()))
+                .setResult(Compare.CompareResult.EQUAL);
         return switch (condition.kind()) {
             case EXISTS ->
-                compare.setTarget(Compare.CompareTarget.CREATE)
-                        .setResult(Compare.CompareResult.GREATER)
-                        .setCreateRevision(0);
+                compare.setTarget(Compare.CompareTarget.VERSION)
+                        .setResult(
+                                condition.version() == 0 ? Compare.CompareResult.GREATER : Compare.CompareResult.EQUAL)
+                        .setVersion(condition.version());
             case VALUE ->
                 compare.setTarget(Compare.CompareTarget.VALUE).setValue(ByteString.copyFrom(condition.value()));
             case CREATE_REVISION ->
@@ -97,18 +120,22 @@ record KvCalls(Rpc rpc) {
         };
     }
 
-    private static RequestOp.Builder operation(Op op) {
+    private RequestOp.Builder operation(Op op) {
         RequestOp.Builder request = RequestOp.newBuilder();
         return switch (op.kind()) {
-            case GET -> request.setRequestRange(Keys.single(op.key()).range());
+            case GET ->
+                request.setRequestRange(rpc.namespace()
+                        .select(op.isPrefix() ? Query.prefix(op.key()) : Query.key(op.key()))
+                        .range());
             case PUT -> request.setRequestPut(putRequest(op.key(), op.value()).setLease(op.leaseId()));
-            case DELETE -> request.setRequestDeleteRange(Keys.single(op.key()).delete());
+            case DELETE ->
+                request.setRequestDeleteRange(rpc.namespace().single(op.key()).delete());
             case DELETE_PREFIX ->
-                request.setRequestDeleteRange(Keys.prefix(op.key()).delete());
+                request.setRequestDeleteRange(rpc.namespace().prefix(op.key()).delete());
         };
     }
 
-    private static PutRequest.Builder putRequest(String key, byte[] value) {
-        return PutRequest.newBuilder().setKey(Keys.encode(key)).setValue(ByteString.copyFrom(value));
+    private PutRequest.Builder putRequest(String key, byte[] value) {
+        return PutRequest.newBuilder().setKey(rpc.namespace().encode(key)).setValue(ByteString.copyFrom(value));
     }
 }

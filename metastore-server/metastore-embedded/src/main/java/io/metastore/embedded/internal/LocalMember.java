@@ -22,6 +22,8 @@ public final class LocalMember implements AutoCloseable {
     private final MemberControl control;
     private final CompletableFuture<Channel> ready;
     private final CompletableFuture<Void> terminated;
+    /** Completes after the start's last action, and before any application code that waits for the start. */
+    private final CompletableFuture<Void> settled = new CompletableFuture<>();
 
     /**
      * Starts the member in the background.
@@ -47,9 +49,13 @@ public final class LocalMember implements AutoCloseable {
                     return control.directChannel();
                 })
                 .whenComplete((channel, failure) -> {
-                    if (failure != null) {
-                        server.close();
-                        onFailure.run();
+                    try {
+                        if (failure != null) {
+                            server.close();
+                            onFailure.run();
+                        }
+                    } finally {
+                        settled.complete(null);
                     }
                 });
     }
@@ -92,8 +98,14 @@ public final class LocalMember implements AutoCloseable {
                 : Optional.empty();
     }
 
+    /** Waits until a canceled join is undone, because the caller may close the client that undoes it next. */
     @Override
     public void close() {
+        // A callback of whenTerminated can run on the starting thread, which must not wait for itself.
+        boolean isRunning = !server.whenTerminated().isDone();
         server.close();
+        if (isRunning) {
+            Futures.awaitQuietly(settled, ClientRuntime.DEFAULT_TIMEOUT);
+        }
     }
 }

@@ -3,268 +3,216 @@ package io.metastore.embedded.internal;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.util.concurrent.MoreExecutors;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
-import io.grpc.Status;
-import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.Event;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
-import io.metastore.api.rpc.WatchGrpc;
-import io.metastore.api.rpc.WatchProgressRequest;
-import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
-import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.Change;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
-import io.metastore.internal.remote.CallException;
-import io.metastore.internal.remote.Headers;
-import io.metastore.internal.remote.Route;
-import java.time.Duration;
-import java.util.Optional;
+import io.metastore.internal.remote.Connectivity;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A watch that reopens its stream at the next revision after a transient failure. It requests one response at a time, so the
- * backlog of a slow listener stays in the member's history. All mutable state is confined to {@link #serial}.
+ * The application's side of a watch: its lifetime, and the bounded queue in front of its listener. {@link WatchMultiplexer}
+ * keeps it registered on a member. Thread-safe.
  */
 final class ResumingWatch implements Watch, Futures.Releasable {
     private static final Logger LOG = LoggerFactory.getLogger(ResumingWatch.class);
-    private static final int MAX_REJECTED_TOKENS = 3;
-    /** Shorter than the three election timeouts after which a member without a leader closes the stream. */
-    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
+    private static final long MAX_QUEUED_BYTES = 8 << 20;
+    /** An estimate of the heap that a parsed event takes besides its keys and values. */
+    private static final long EVENT_BYTES = 200;
 
-    private static final WatchRequest PROGRESS_REQUEST = WatchRequest.newBuilder()
-            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-            .build();
+    private static final long MAX_CURRENT_LAG_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Rpc rpc;
     private final Keys keys;
-    private final Consumer<WatchEvent> listener;
-    private final Executor serial;
+    private final boolean wantsPrevious;
+    private final WatchCursor cursor;
+    private final Consumer<Event> listener;
+    private final Executor deliveries;
+    private final AtomicLong queuedBytes = new AtomicLong();
     private final CompletableFuture<Watch> created = new CompletableFuture<>();
     private final CompletableFuture<Void> lifetime;
 
-    private long nextRevision;
-    /** The highest revision that any member has reported. */
-    private long seenRevision;
+    /** When the oldest events in the queue arrived. */
+    private volatile long queuedNanos;
+    /** Null unless the watch is registered. It becomes true when the listener has received the history before that. */
+    private volatile @Nullable AtomicBoolean caughtUp;
 
-    /** The events of {@link #nextRevision} that the listener has received. A stream can break between its fragments. */
-    private long deliveredEvents;
-    /** The events that the current stream will repeat. */
-    private long repeatedEvents;
-
-    private int rejectedTokens;
-    private @Nullable ClientCall<WatchRequest, WatchResponse> stream;
-
-    private ResumingWatch(Rpc rpc, Keys keys, long fromRevision, Consumer<WatchEvent> listener) {
+    private ResumingWatch(Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Consumer<Event> listener) {
+        if (fromRevision < 0) {
+            throw new IllegalArgumentException("the revision must not be negative: " + fromRevision);
+        }
         this.rpc = rpc;
         this.keys = keys;
-        this.nextRevision = fromRevision;
-        this.listener = requireNonNull(listener, "listener");
-        this.serial = MoreExecutors.newSequentialExecutor(rpc.runtime()::runListener);
+        this.wantsPrevious = wantsPrevious;
+        this.cursor = new WatchCursor(fromRevision, rpc.runtime().scanOrigins().clusterOf(keys, fromRevision - 1));
+        this.listener = listener;
+        this.deliveries = MoreExecutors.newSequentialExecutor(rpc.runtime().watchListeners());
         this.lifetime = rpc.runtime().newLifetime();
     }
 
     /** Completes when the member has registered the watch. */
     static CompletableFuture<Watch> open(Rpc rpc, Keys keys, long fromRevision, Consumer<WatchEvent> listener) {
-        if (fromRevision < 0) {
-            throw new IllegalArgumentException("the revision must not be negative: " + fromRevision);
-        }
-        return new ResumingWatch(rpc, keys, fromRevision, listener).start();
+        requireNonNull(listener, "listener");
+        return new ResumingWatch(
+                        rpc,
+                        keys,
+                        fromRevision,
+                        false,
+                        event -> listener.accept(rpc.namespace().event(event)))
+                .start();
+    }
+
+    static CompletableFuture<Watch> openChanges(Rpc rpc, Keys keys, long fromRevision, Consumer<Change> listener) {
+        requireNonNull(listener, "listener");
+        return new ResumingWatch(
+                        rpc,
+                        keys,
+                        fromRevision,
+                        true,
+                        event -> listener.accept(rpc.namespace().change(event)))
+                .start();
     }
 
     private CompletableFuture<Watch> start() {
+        rpc.watches().add(this);
         lifetime.whenComplete((done, failure) -> {
             if (failure != null) {
                 created.completeExceptionally(failure);
             }
-            serial.execute(this::disconnect);
-        });
-        created.whenComplete((watch, failure) -> {
-            if (failure != null) {
-                close();
-            }
+            rpc.watches().remove(this);
         });
         Future<?> timeout = rpc.runtime()
                 .schedule(
                         rpc.timeout(),
                         () -> created.completeExceptionally(new RejectedException(
-                                Reason.UNAVAILABLE, rpc.invoker().timeoutMessage())));
-        created.whenComplete((watch, failure) -> timeout.cancel(false));
-        connect();
-        scheduleProgressRequest();
+                                Reason.UNAVAILABLE,
+                                rpc.invoker().timeoutMessage() + rpc.watches().timeoutDetail())));
+        created.whenComplete((watch, failure) -> {
+            timeout.cancel(false);
+            if (failure != null) {
+                close();
+            }
+        });
         return created;
     }
 
-    /** Keeps the resume revision of a quiet watch ahead of compaction. */
-    private void scheduleProgressRequest() {
-        rpc.runtime().schedule(PROGRESS_INTERVAL, () -> {
-            if (!lifetime.isDone()) {
-                serial.execute(this::requestProgress);
-            }
+    Keys keys() {
+        return keys;
+    }
+
+    WatchCursor cursor() {
+        return cursor;
+    }
+
+    WatchCreateRequest.Builder request() {
+        return WatchCreateRequest.newBuilder()
+                .setKey(keys.start())
+                .setRangeEnd(keys.end())
+                .setPrevKv(wantsPrevious)
+                .setFragment(true)
+                .setProgressNotify(true);
+    }
+
+    boolean wasRegistered() {
+        return created.isDone();
+    }
+
+    void onRegistered(boolean isSynced) {
+        caughtUp = new AtomicBoolean();
+        if (isSynced) {
+            onSynced();
+        }
+        created.complete(this);
+    }
+
+    void onSynced() {
+        AtomicBoolean flag = requireNonNull(caughtUp);
+        afterQueuedEvents(() -> flag.set(true));
+    }
+
+    void onUnregistered() {
+        caughtUp = null;
+    }
+
+    /** Queues the events of a response, or returns false if the listener is too far behind. An idle listener takes any. */
+    boolean offer(WatchResponse response) {
+        ListenerPool pool = rpc.runtime().watchListeners();
+        long queued = queuedBytes.get();
+        long now = System.nanoTime();
+        if (queued == 0) {
+            queuedNanos = now;
+        } else if (queued >= MAX_QUEUED_BYTES || pool.isFull()) {
+            return false;
+        }
+        List<Event> events = cursor.take(response);
+        long bytes = response.getSerializedSize() + EVENT_BYTES * events.size();
+        queuedBytes.addAndGet(bytes);
+        pool.addQueuedBytes(bytes);
+        deliveries.execute(() -> {
+            queuedNanos = now;
+            events.forEach(this::deliver);
+            pool.addQueuedBytes(-bytes);
+            queuedBytes.addAndGet(-bytes);
         });
-    }
-
-    private void requestProgress() {
-        if (stream != null && stream.isReady()) {
-            stream.sendMessage(PROGRESS_REQUEST);
-        }
-        scheduleProgressRequest();
-    }
-
-    private void connect() {
-        if (lifetime.isDone()) {
-            return;
-        }
-        CompletableFuture<String> token = rpc.invoker().token();
-        token.whenCompleteAsync(
-                (value, loginFailure) -> {
-                    try {
-                        if (!lifetime.isDone()) {
-                            openStream(token);
-                        }
-                    } catch (RuntimeException failure) {
-                        resumeOrFail(token, CallException.from(failure));
-                    }
-                },
-                serial);
-    }
-
-    private void openStream(CompletableFuture<String> token) {
-        Metadata headers = Headers.of(token.join(), true);
-        Route route = rpc.invoker().router().route();
-        ClientCall<WatchRequest, WatchResponse> call =
-                route.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-        stream = call;
-        repeatedEvents = deliveredEvents;
-        call.start(new StreamListener(route, call, token), headers);
-        call.request(1);
-        call.sendMessage(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(keys.start())
-                        .setRangeEnd(keys.end())
-                        .setStartRevision(nextRevision)
-                        .setFragment(true)
-                        .setProgressNotify(true))
-                .build());
-    }
-
-    private void handle(WatchResponse response) {
-        long afterHeader = response.getHeader().getRevision() + 1;
-        seenRevision = Math.max(seenRevision, response.getHeader().getRevision());
-        if (response.getCreated()) {
-            rejectedTokens = 0;
-            if (nextRevision == 0) {
-                nextRevision = afterHeader;
-            }
-            created.complete(this);
-        } else if (response.getEventsCount() == 0 && deliveredEvents == 0) {
-            nextRevision = Math.max(nextRevision, afterHeader); // a progress notification
-        }
-        response.getEventsList().forEach(this::deliver);
-        if (response.getEventsCount() > 0 && !response.getFragment()) {
-            advanceTo(nextRevision + 1);
-        }
-    }
-
-    private void advanceTo(long revision) {
-        nextRevision = revision;
-        deliveredEvents = 0;
-        repeatedEvents = 0;
+        return true;
     }
 
     private void deliver(Event event) {
-        KeyValue entry = new StoredKeyValue(event.getKv());
-        if (entry.modRevision() != nextRevision) {
-            advanceTo(entry.modRevision());
-        }
-        if (repeatedEvents > 0) {
-            repeatedEvents--;
-        } else if (!lifetime.isDone()) {
-            deliveredEvents++;
-            try {
-                listener.accept(new WatchEvent(
-                        entry.key(),
-                        entry.modRevision(),
-                        event.getType() == Event.EventType.DELETE ? Optional.empty() : Optional.of(entry)));
-            } catch (Throwable thrown) {
-                fail(thrown);
+        try {
+            if (!lifetime.isDone()) {
+                listener.accept(event);
             }
+        } catch (Throwable thrown) {
+            failNow(thrown);
         }
     }
 
-    private void resumeOrFail(CompletableFuture<String> token, CallException failure) {
-        if (rpc.invoker().discardIfStale(token, failure) && ++rejectedTokens < MAX_REJECTED_TOKENS) {
-            resume();
+    void afterQueuedEvents(Runnable task) {
+        if (queuedBytes.get() == 0) {
+            task.run();
         } else {
-            resumeOrFail(Errors.ofRead(failure));
+            deliveries.execute(task);
         }
     }
 
-    private void resumeOrFail(Throwable failure) {
-        if (Errors.isTransient(failure)) {
-            resume();
-        } else {
-            fail(failure);
-        }
+    /** The listener first receives the events that precede the failure. */
+    void fail(Throwable failure) {
+        afterQueuedEvents(() -> failNow(failure));
     }
 
-    private void resume() {
-        disconnect();
-        rpc.runtime().retryLater(this::connect);
-    }
-
-    /**
-     * Handles a member whose revision is lower than one seen before. Either it lags, or its cluster was restored from a
-     * backup. After a restore, resuming would skip changes silently.
-     */
-    private void resumeUnlessRestored() {
-        disconnect();
-        rpc.call(
-                        KVGrpc.getRangeMethod(),
-                        RangeRequest.newBuilder()
-                                .setKey(keys.start())
-                                .setCountOnly(true)
-                                .build())
-                .whenCompleteAsync(
-                        (read, failure) -> {
-                            if (failure != null) {
-                                resumeOrFail(failure);
-                            } else if (read.getHeader().getRevision() >= seenRevision) {
-                                resume();
-                            } else {
-                                fail(new RejectedException(
-                                        Reason.COMPACTED,
-                                        "the cluster went back from revision " + seenRevision + " to "
-                                                + read.getHeader().getRevision() + ", as after a restore"));
-                            }
-                        },
-                        serial);
-    }
-
-    private void fail(Throwable failure) {
+    private void failNow(Throwable failure) {
         boolean wasCreated = created.isDone();
         if (lifetime.completeExceptionally(failure) && wasCreated && !Errors.is(failure, Reason.CLOSED)) {
             LOG.warn("watch failed key={}", keys.start().toStringUtf8(), failure);
         }
     }
 
-    private void disconnect() {
-        if (stream != null) {
-            stream.cancel("watch closed", null);
-            stream = null;
-        }
+    boolean isClosed() {
+        return lifetime.isDone();
+    }
+
+    @Override
+    public boolean isCurrent() {
+        AtomicBoolean flag = caughtUp;
+        return flag != null
+                && flag.get()
+                && !isClosed()
+                && rpc.invoker().router().connectivity() == Connectivity.CONNECTED
+                && (queuedBytes.get() == 0 || System.nanoTime() - queuedNanos < MAX_CURRENT_LAG_NANOS);
     }
 
     @Override
@@ -280,54 +228,5 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     @Override
     public void close() {
         lifetime.complete(null);
-    }
-
-    private final class StreamListener extends ClientCall.Listener<WatchResponse> {
-        private final Route route;
-        private final ClientCall<WatchRequest, WatchResponse> call;
-        private final CompletableFuture<String> token;
-
-        StreamListener(Route route, ClientCall<WatchRequest, WatchResponse> call, CompletableFuture<String> token) {
-            this.route = route;
-            this.call = call;
-            this.token = token;
-        }
-
-        @Override
-        public void onMessage(WatchResponse response) {
-            ifCurrent(() -> {
-                if (response.getCompactRevision() > 0) {
-                    fail(new RejectedException(
-                            Reason.COMPACTED,
-                            EtcdError.COMPACTED.text() + "; the oldest revision is " + response.getCompactRevision()));
-                } else if (response.getCanceled()) {
-                    resumeOrFail(token, Errors.ofCancellation(response));
-                } else if (response.getCreated() && response.getHeader().getRevision() < seenRevision) {
-                    resumeUnlessRestored();
-                } else {
-                    handle(response);
-                    call.request(1);
-                }
-            });
-        }
-
-        @Override
-        public void onClose(Status status, Metadata trailers) {
-            ifCurrent(() -> {
-                route.onFailure();
-                // A proxy that shuts down can complete the stream normally.
-                resumeOrFail(
-                        token,
-                        new CallException(status.isOk() ? Status.UNAVAILABLE : status, CallException.Stage.SENT));
-            });
-        }
-
-        private void ifCurrent(Runnable task) {
-            serial.execute(() -> {
-                if (call.equals(stream)) {
-                    task.run();
-                }
-            });
-        }
     }
 }

@@ -1,16 +1,30 @@
 package io.metastore.embedded.internal;
 
+import com.google.common.collect.Comparators;
 import io.grpc.MethodDescriptor;
+import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.Invoker;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** Sends requests and converts their failures. Its futures complete on internal threads, which must never run application code. */
-record Rpc(ClientRuntime runtime, Invoker invoker) {
+record Rpc(
+        ClientRuntime runtime, Invoker invoker, Namespace namespace, WatchMultiplexer watches, LeaseRenewer renewer) {
+    /** A stream carries one token, so each login has its own streams. Views with another timeout or namespace share them. */
+    static Rpc of(ClientRuntime runtime, Invoker invoker) {
+        Invoker streams = invoker.withTimeout(Comparators.max(invoker.timeout(), ClientRuntime.DEFAULT_TIMEOUT));
+        return new Rpc(
+                runtime,
+                invoker,
+                Namespace.NONE,
+                new WatchMultiplexer(runtime, streams),
+                new LeaseRenewer(runtime, streams));
+    }
+
     <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
         CompletableFuture<R> result = new CompletableFuture<>();
-        if (runtime.isClosed()) {
+        if (request instanceof LeaseRevokeRequest ? runtime.isStopped() : runtime.isClosed()) {
             result.completeExceptionally(ClientRuntime.closedError());
             return result;
         }
@@ -29,6 +43,10 @@ record Rpc(ClientRuntime runtime, Invoker invoker) {
     }
 
     Rpc withTimeout(Duration timeout) {
-        return new Rpc(runtime, invoker.withTimeout(timeout));
+        return new Rpc(runtime, invoker.withTimeout(timeout), namespace, watches, renewer);
+    }
+
+    Rpc in(Namespace other) {
+        return new Rpc(runtime, invoker, other, watches, renewer);
     }
 }

@@ -5,53 +5,80 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Page;
+import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.Scan;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 
-/** One page of a prefix scan. As a {@link Scan}, it iterates over this page and all later ones. */
+/** One page of a query. As a {@link Scan}, it iterates over this page and all later ones. */
 final class ScanPage implements Page, Scan {
     private static final long LATEST = 0;
+    private static final int SHRINK_FACTOR = 4;
+    /** After a smaller response, a reduced page size grows again. */
+    private static final int SMALL_PAGE_BYTES = 1 << 20;
 
     private final Rpc rpc;
-    private final Keys keys;
+    private final Query query;
+    private final int limit;
     private final long revision;
     private final RangeResponse response;
 
-    private ScanPage(Rpc rpc, Keys keys, long revision, RangeResponse response) {
+    private ScanPage(Rpc rpc, Query query, int limit, RangeResponse response) {
         this.rpc = rpc;
-        this.keys = keys;
-        this.revision = revision == LATEST ? response.getHeader().getRevision() : revision;
+        this.query = query;
+        this.limit = limit;
+        this.revision = query.revision() == LATEST ? response.getHeader().getRevision() : query.revision();
         this.response = response;
     }
 
-    static CompletableFuture<ScanPage> first(Rpc rpc, String prefix, int pageSize) {
-        if (pageSize <= 0) {
-            throw new IllegalArgumentException("the page size must be positive: " + pageSize);
-        }
-        return fetch(rpc, Keys.prefixOrAll(prefix), pageSize, LATEST);
+    static CompletableFuture<ScanPage> first(Rpc rpc, Query query) {
+        Keys keys = rpc.namespace().select(query);
+        return fetch(rpc, query, keys, query.pageSize()).thenApply(page -> {
+            rpc.runtime().scanOrigins().record(keys, page.revision, page.clusterId());
+            return page;
+        });
     }
 
-    private static CompletableFuture<ScanPage> fetch(Rpc rpc, Keys keys, int pageSize, long revision) {
-        RangeRequest request =
-                keys.range().setLimit(pageSize).setRevision(revision).build();
+    private static CompletableFuture<ScanPage> fetch(Rpc rpc, Query query, Keys keys, int limit) {
+        RangeRequest request = keys.range()
+                .setLimit(limit)
+                .setRevision(query.revision())
+                .setKeysOnly(query.isKeysOnly())
+                .setSerializable(query.isSerializable())
+                .build();
         return rpc.call(KVGrpc.getRangeMethod(), request)
-                .thenApply(response -> new ScanPage(rpc, keys, revision, response));
+                .thenApply(response -> new ScanPage(rpc, query, limit, response))
+                .exceptionallyCompose(failure -> limit > 1 && Errors.isTooLarge(failure)
+                        ? fetch(rpc, query, keys, Math.max(1, limit / SHRINK_FACTOR))
+                        : CompletableFuture.failedFuture(failure));
     }
 
     private CompletableFuture<ScanPage> fetchNext() {
         if (!hasNext()) {
             throw new NoSuchElementException("the scan has no more keys");
         }
-        int pageSize = response.getKvsCount();
-        return fetch(rpc, keys.after(response.getKvs(pageSize - 1).getKey()), pageSize, revision);
+        Keys rest = rpc.namespace()
+                .select(query)
+                .after(response.getKvs(response.getKvsCount() - 1).getKey());
+        boolean grows = limit < query.pageSize() && response.getSerializedSize() < SMALL_PAGE_BYTES;
+        int nextLimit = grows ? (int) Math.min(2L * limit, query.pageSize()) : limit;
+        return fetch(rpc, query.atRevision(revision), rest, nextLimit).thenApply(page -> {
+            if (page.clusterId() != clusterId()) {
+                throw Errors.replaced(clusterId(), page.clusterId());
+            }
+            return page;
+        });
+    }
+
+    private long clusterId() {
+        return response.getHeader().getClusterId();
     }
 
     @Override
     public List<KeyValue> entries() {
-        return response.getKvsList().stream().<KeyValue>map(StoredKeyValue::new).toList();
+        return rpc.namespace().all(response);
     }
 
     @Override

@@ -1,15 +1,9 @@
 package io.metastore.embedded.internal;
 
-import io.metastore.api.rpc.RangeResponse;
 import io.metastore.embedded.client.KeyValue;
-import java.util.Optional;
 
 /** A view of etcd's KeyValue message. */
 record StoredKeyValue(io.metastore.api.rpc.KeyValue message) implements KeyValue {
-    static Optional<KeyValue> first(RangeResponse response) {
-        return response.getKvsCount() == 0 ? Optional.empty() : Optional.of(new StoredKeyValue(response.getKvs(0)));
-    }
-
     @Override
     public String key() {
         return message.getKey().toStringUtf8();

@@ -5,7 +5,11 @@ import static java.util.Objects.requireNonNull;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.Leadership;
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.internal.Acquisition;
+import io.metastore.embedded.internal.ClientRuntime;
+import io.metastore.embedded.internal.Futures;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +27,7 @@ public final class LeaderLatch extends Recipe {
         /** If this throws, the latch resigns and campaigns again. Closing the leadership has the same effect. */
         void onElected(Leadership leadership);
 
-        /** Also called when the latch is closed, before it admits a successor. */
+        /** Also called when the latch is closed. If another thread closes it, a successor waits up to two seconds for this call. */
         default void onLost() {}
     }
 
@@ -32,6 +36,7 @@ public final class LeaderLatch extends Recipe {
     private final String value;
     private final Listener listener;
     private volatile @Nullable Leadership term;
+    private volatile @Nullable CompletableFuture<Leadership> campaign;
 
     private LeaderLatch(MetaStoreClient client, String election, String value, Listener listener) {
         super(requireName(election));
@@ -63,7 +68,9 @@ public final class LeaderLatch extends Recipe {
         await(client.leader(election)); // reveals wrong credentials, and waits for a quorum before creating a lease
         markReady();
         boolean accepted;
-        try (Leadership won = await(client.campaign(election, value))) {
+        CompletableFuture<Leadership> started = client.campaign(election, value);
+        campaign = started;
+        try (Leadership won = await(started)) {
             term = won;
             try {
                 accepted = callListener(() -> listener.onElected(won));
@@ -77,6 +84,19 @@ public final class LeaderLatch extends Recipe {
         }
         if (!accepted) {
             pause(FAILED_LISTENER_PAUSE_MILLIS);
+        }
+    }
+
+    @Override
+    void release() {
+        CompletableFuture<Leadership> last = campaign;
+        if (last == null) {
+            return;
+        }
+        last.cancel(false);
+        last.thenAccept(Leadership::close);
+        if (last instanceof Acquisition<?> queued) {
+            Futures.awaitQuietly(queued.whenReleased(), ClientRuntime.RELEASE_TIMEOUT);
         }
     }
 }

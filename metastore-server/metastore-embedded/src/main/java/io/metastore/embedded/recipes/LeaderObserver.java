@@ -59,10 +59,13 @@ public final class LeaderObserver extends Recipe {
         }
         markReady();
         CompletableFuture<WatchEvent> changed = new CompletableFuture<>();
+        // The watch has the keys of the scan, so the client notices if the cluster was replaced in between.
         awaitSignal(
-                oldest.isPresent()
-                        ? client.watch(oldest.get().key(), next, changed::complete)
-                        : client.watchPrefix(prefix, next, changed::complete),
+                client.watchPrefix(prefix, next, event -> {
+                    if (oldest.isEmpty() || oldest.get().key().equals(event.key())) {
+                        changed.complete(event);
+                    }
+                }),
                 changed);
     }
 }

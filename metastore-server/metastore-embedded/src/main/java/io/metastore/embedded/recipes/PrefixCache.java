@@ -14,20 +14,22 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A local copy of the keys with a prefix, which must be UTF-8. Reads send no request, and are stale during an outage. The
  * changes of one transaction become visible one by one.
  *
  * <p>The listener receives a put for each initial key, and then each change after the cache has applied it. If the cache has
- * missed changes that are compacted, it lists the keys again and reports only the difference. Deletions then carry the revision
- * of the listing.
+ * missed changes that are compacted, or the cluster was replaced, it lists the keys again and reports only the difference.
+ * Deletions then carry the revision of the listing.
  */
 public final class PrefixCache extends Recipe {
     private final AsyncMetaStoreClient client;
     private final String prefix;
     private final Consumer<WatchEvent> listener;
     private volatile NavigableMap<String, KeyValue> entries = new ConcurrentSkipListMap<>();
+    private volatile @Nullable Watch following;
 
     private PrefixCache(MetaStoreClient client, String prefix, Consumer<WatchEvent> listener) {
         super(prefix);
@@ -58,6 +60,12 @@ public final class PrefixCache extends Recipe {
         return List.copyOf(entries.values());
     }
 
+    /** Returns false while the cache loads, is cut off from the cluster, catches up or is closed; see {@link Watch#isCurrent}. */
+    public boolean isCurrent() {
+        Watch watch = following;
+        return watch != null && watch.isCurrent();
+    }
+
     @Override
     void runOnce() {
         NavigableMap<String, KeyValue> listed = new ConcurrentSkipListMap<>();
@@ -71,9 +79,10 @@ public final class PrefixCache extends Recipe {
         before.keySet().stream()
                 .filter(key -> !listed.containsKey(key))
                 .forEach(key -> report(new WatchEvent(key, revision, Optional.empty())));
-        markReady();
         // A watch delivers nothing after it has failed, so its events never overlap the next listing.
         try (Watch watch = await(client.watchPrefix(prefix, revision + 1, this::apply))) {
+            following = watch;
+            markReady();
             await(watch.whenClosed());
         }
     }
@@ -84,6 +93,8 @@ public final class PrefixCache extends Recipe {
     }
 
     private void report(WatchEvent event) {
-        callListener(() -> listener.accept(event));
+        if (!isClosing()) {
+            callListener(() -> listener.accept(event));
+        }
     }
 }

@@ -7,9 +7,13 @@ import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.Page;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.internal.ClientRuntime;
+import io.metastore.embedded.internal.Futures;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +40,9 @@ public abstract sealed class Recipe implements AutoCloseable
     /** The pause after a configuration error. It is long because members rate-limit wrong passwords by address. */
     private static final long MISCONFIGURED_PAUSE_MILLIS = 5000;
 
+    /** How long closing lets a listener finish before it releases the lease anyway. */
+    private static final Duration LISTENER_GRACE = Duration.ofSeconds(2);
+
     private final String key;
     private final Thread thread = new Thread(this::run, "metastore-recipe");
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -43,6 +50,10 @@ public abstract sealed class Recipe implements AutoCloseable
     private final CountDownLatch closing = new CountDownLatch(1);
     /** Closing cancels this instead of interrupting the thread, which may be running a listener. */
     private volatile @Nullable CompletableFuture<?> awaited;
+
+    private volatile boolean inListener;
+    /** Confined to the recipe's thread. */
+    private int pageSize = PAGE_SIZE;
 
     Recipe(String key) {
         this.key = requireNonNull(key);
@@ -63,7 +74,11 @@ public abstract sealed class Recipe implements AutoCloseable
         return closed.copy();
     }
 
-    /** Stops the recipe, and waits until it has released its lease and watch. Idempotent, and safe in its own listener. */
+    /**
+     * Stops the recipe and releases its lease and watch. A running listener delays the release by at most two seconds. If the
+     * cluster does not confirm the release within five more, the lease is left to expire. Idempotent, and safe on any thread,
+     * including a listener's or a shutdown hook.
+     */
     @Override
     public final void close() {
         closing.countDown();
@@ -71,15 +86,31 @@ public abstract sealed class Recipe implements AutoCloseable
         if (pending != null) {
             pending.cancel(false);
         }
-        if (!thread.equals(Thread.currentThread())) {
-            closed.exceptionally(failure -> null).join();
+        if (closed.isDone()
+                || (!thread.equals(Thread.currentThread()) && Futures.awaitQuietly(closed, LISTENER_GRACE))) {
+            return;
         }
+        // The listener may never return, as when it calls System.exit and a shutdown hook closes the recipe.
+        CompletableFuture<Void> released = CompletableFuture.runAsync(this::release, Recipe::runOnDaemon)
+                .thenCompose(done -> inListener ? CompletableFuture.completedFuture(null) : closed);
+        if (!Futures.awaitQuietly(released, ClientRuntime.RELEASE_TIMEOUT)) {
+            LOG.warn(
+                    "{} closed before the cluster confirmed its release key={}",
+                    getClass().getSimpleName(),
+                    key);
+        }
+    }
+
+    private static void runOnDaemon(Runnable task) {
+        Thread daemon = new Thread(task, "metastore-recipe-close");
+        daemon.setDaemon(true);
+        daemon.start();
     }
 
     /** Does the recipe's work, and returns or throws when it must start again. */
     abstract void runOnce();
 
-    /** Releases the resources that outlive {@link #runOnce}. */
+    /** Releases the recipe's lease. Must be idempotent, and safe while the recipe's thread runs a listener. */
     void release() {}
 
     final void launch() {
@@ -91,7 +122,7 @@ public abstract sealed class Recipe implements AutoCloseable
         ready.complete(null);
     }
 
-    private boolean isClosing() {
+    final boolean isClosing() {
         return closing.getCount() == 0;
     }
 
@@ -162,23 +193,32 @@ public abstract sealed class Recipe implements AutoCloseable
 
     /** Passes all keys with a prefix to {@code action}, and returns their revision. */
     final long scan(AsyncMetaStoreClient client, String prefix, Consumer<KeyValue> action) {
-        Page page = await(client.scan(prefix, PAGE_SIZE));
-        page.entries().forEach(action);
-        while (page.hasNext()) {
-            page = await(page.next());
+        try {
+            Page page = await(client.scan(prefix, pageSize));
             page.entries().forEach(action);
+            while (page.hasNext()) {
+                page = await(page.next());
+                page.entries().forEach(action);
+            }
+            pageSize = PAGE_SIZE;
+            return page.revision();
+        } catch (OutcomeUnknownException unanswered) {
+            pageSize = Math.max(1, pageSize / 4); // on a slow link, a page of large values outlasts the timeout
+            throw unanswered;
         }
-        return page.revision();
     }
 
     /** Returns false if the listener threw. */
     final boolean callListener(Runnable listener) {
+        inListener = true;
         try {
             listener.run();
             return true;
-        } catch (RuntimeException failure) {
+        } catch (Throwable failure) { // Kotlin and Scala also throw checked exceptions
             LOG.error("the listener of a {} failed key={}", getClass().getSimpleName(), key, failure);
             return false;
+        } finally {
+            inListener = false;
         }
     }
 

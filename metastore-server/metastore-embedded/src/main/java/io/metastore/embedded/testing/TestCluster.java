@@ -165,7 +165,7 @@ public final class TestCluster implements AutoCloseable {
         TestMember leader = leader();
         TestMember added = newMember();
         added.moveTo(leader.partition());
-        LocalMember run = Join.start(leader.client(), flagsOf(added), unreachableFrom(added));
+        LocalMember run = Join.start(leader.client(), flagsOf(added), unreachableFrom(added), true);
         try {
             awaitStart(run.whenReady());
         } catch (RuntimeException failure) {

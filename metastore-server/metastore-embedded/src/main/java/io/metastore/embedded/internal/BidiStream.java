@@ -1,0 +1,137 @@
+package io.metastore.embedded.internal;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.CallException.Stage;
+import io.metastore.internal.remote.Headers;
+import io.metastore.internal.remote.Invoker;
+import io.metastore.internal.remote.Route;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** One streaming call, from its login until it fails or is canceled. Confined to a serial executor, which runs the callbacks. */
+abstract class BidiStream<Q, R> {
+    /** The responses that can wait for the executor. */
+    private static final int PREFETCH = 8;
+
+    private final Invoker invoker;
+    private final Executor serial;
+    private final CompletableFuture<String> token;
+    private final List<Q> unsent = new ArrayList<>();
+    private @Nullable Route route;
+    private @Nullable ManagedChannel ownChannel;
+    private @Nullable ClientCall<Q, R> call;
+    private boolean closed;
+
+    BidiStream(Invoker invoker, Executor serial) {
+        this.invoker = invoker;
+        this.serial = serial;
+        this.token = invoker.token();
+    }
+
+    abstract void onResponse(R response);
+
+    /** Called at most once, and not after {@link #cancel}. */
+    abstract void onFailure(CallException failure);
+
+    final void open(MethodDescriptor<Q, R> method, boolean onOwnConnection) {
+        token.whenComplete((value, loginFailure) -> ifOpen(() -> start(method, onOwnConnection)));
+    }
+
+    private void start(MethodDescriptor<Q, R> method, boolean onOwnConnection) {
+        Metadata headers = Headers.of(token.join(), true);
+        Route used = invoker.router().route();
+        route = used;
+        ownChannel = onOwnConnection ? used.openSpareChannel() : null;
+        ClientCall<Q, R> started =
+                (ownChannel == null ? used.channel() : ownChannel).newCall(method, CallOptions.DEFAULT);
+        call = started;
+        started.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(R response) {
+                        ifOpen(() -> {
+                            started.request(1);
+                            onResponse(response);
+                        });
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        ifOpen(() -> {
+                            used.onFailure();
+                            // A proxy that shuts down can complete the stream normally.
+                            fail(new CallException(status.isOk() ? Status.UNAVAILABLE : status, Stage.SENT));
+                        });
+                    }
+                },
+                headers);
+        started.request(PREFETCH);
+        unsent.forEach(started::sendMessage);
+        unsent.clear();
+    }
+
+    final void ifOpen(Runnable task) {
+        serial.execute(() -> {
+            try {
+                if (!closed) {
+                    task.run();
+                }
+            } catch (RuntimeException failure) {
+                fail(CallException.from(failure));
+            }
+        });
+    }
+
+    final void send(Q request) {
+        if (call == null) {
+            unsent.add(request);
+        } else if (!closed) {
+            call.sendMessage(request);
+        }
+    }
+
+    /** Whether the router has moved to another member since this stream started. */
+    final boolean isOnOldRoute() {
+        try {
+            return route != null
+                    && !route.channel().equals(invoker.router().route().channel());
+        } catch (CallException noOtherMember) {
+            return false;
+        }
+    }
+
+    /** Discards the token if a new stream with a new login can cure the failure, and returns whether it can. */
+    final boolean discardTokenIfStale(CallException failure) {
+        return invoker.discardIfStale(token, failure);
+    }
+
+    final boolean isClosed() {
+        return closed;
+    }
+
+    final void fail(CallException failure) {
+        if (!closed) {
+            cancel();
+            onFailure(failure);
+        }
+    }
+
+    final void cancel() {
+        closed = true;
+        if (call != null) {
+            call.cancel("stream closed", null);
+        }
+        if (ownChannel != null) {
+            ownChannel.shutdownNow();
+        }
+    }
+}

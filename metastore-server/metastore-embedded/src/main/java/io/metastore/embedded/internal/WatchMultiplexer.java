@@ -1,0 +1,189 @@
+package io.metastore.embedded.internal;
+
+import com.google.common.collect.Comparators;
+import com.google.common.util.concurrent.MoreExecutors;
+import io.metastore.api.rpc.ResponseHeader;
+import io.metastore.api.rpc.WatchGrpc;
+import io.metastore.embedded.client.MetaStoreException;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.Invoker;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps all watches of one login on one {@link WatchStream}, and moves them to a new stream after a failure. Its state, the
+ * stream and the watches' cursors are confined to a serial executor, which runs no application code.
+ */
+final class WatchMultiplexer {
+    private static final Logger LOG = LoggerFactory.getLogger(WatchMultiplexer.class);
+    /** Shorter than the three election timeouts after which a member without a leader closes the stream. */
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
+
+    private static final Duration MIN_SILENCE = Duration.ofSeconds(20);
+    private static final Duration PAUSE_STEP = Duration.ofMillis(50);
+    private static final Duration MAX_PAUSE = Duration.ofMillis(500);
+    private static final int MAX_REJECTED_TOKENS = 5;
+    private static final Set<Reason> FATAL = Set.of(Reason.UNAUTHENTICATED, Reason.PERMISSION_DENIED, Reason.CLOSED);
+
+    private final ClientRuntime runtime;
+    private final Invoker invoker;
+    private final Executor serial;
+    private final HistoryCheck history;
+    /** The watches that belong on the stream. A watch is absent while its listener or a {@link HistoryCheck} holds it up. */
+    private final Set<ResumingWatch> active = new LinkedHashSet<>();
+
+    private @Nullable WatchStream stream;
+    private boolean reconnecting;
+    private Duration pause = Duration.ZERO;
+    private Duration maxSilence = MIN_SILENCE;
+    private int rejectedTokens;
+    private volatile String timeoutDetail = "";
+
+    WatchMultiplexer(ClientRuntime runtime, Invoker invoker) {
+        this.runtime = runtime;
+        this.invoker = invoker;
+        this.serial = MoreExecutors.newSequentialExecutor(runtime::runListener);
+        this.history = new HistoryCheck(invoker);
+    }
+
+    /** Thread-safe. */
+    void add(ResumingWatch watch) {
+        serial.execute(() -> {
+            if (watch.isClosed() || !active.add(watch)) {
+                return;
+            }
+            if (stream != null && !stream.isOnOldRoute()) {
+                stream.add(watch);
+            } else if (!reconnecting) {
+                connect();
+            }
+        });
+    }
+
+    /** Thread-safe. */
+    void remove(ResumingWatch watch) {
+        serial.execute(() -> detach(watch));
+    }
+
+    /** Thread-safe. */
+    String timeoutDetail() {
+        return timeoutDetail;
+    }
+
+    private void detach(ResumingWatch watch) {
+        watch.onUnregistered();
+        active.remove(watch);
+        if (active.isEmpty()) {
+            disconnect();
+        } else if (stream != null) {
+            stream.remove(watch);
+        }
+    }
+
+    private void connect() {
+        reconnecting = false;
+        disconnect();
+        if (!active.isEmpty()) {
+            WatchStream opened = new WatchStream(this, invoker, serial);
+            stream = opened;
+            opened.open(WatchGrpc.getWatchMethod(), false);
+            active.forEach(opened::add);
+            checkLater(opened);
+        }
+    }
+
+    private void disconnect() {
+        if (stream != null) {
+            stream.cancel();
+            stream = null;
+            active.forEach(ResumingWatch::onUnregistered);
+        }
+    }
+
+    private void checkLater(WatchStream checked) {
+        runtime.schedule(
+                PROGRESS_INTERVAL,
+                () -> checked.ifOpen(() -> {
+                    if (checked.isOnOldRoute()) {
+                        connect();
+                    } else if (checked.silence().compareTo(maxSilence) > 0) {
+                        // A proxy can send the probes to a healthy member and this stream to a frozen one. But a member
+                        // that
+                        // reads a long history is silent too, so each attempt gets more time.
+                        maxSilence = maxSilence.multipliedBy(2);
+                        connect();
+                    } else {
+                        checked.requestProgress();
+                        checkLater(checked);
+                    }
+                }));
+    }
+
+    void onAccepted() {
+        rejectedTokens = 0;
+        pause = Duration.ZERO;
+        timeoutDetail = "";
+    }
+
+    void onAllSynced() {
+        maxSilence = MIN_SILENCE;
+    }
+
+    void onStreamFailure(CallException failure, boolean tokenWasStale) {
+        disconnect();
+        MetaStoreException error = Errors.ofRead(failure);
+        if (tokenWasStale ? ++rejectedTokens > MAX_REJECTED_TOKENS : FATAL.contains(error.reason())) {
+            rejectedTokens = 0;
+            List.copyOf(active).forEach(watch -> fail(watch, error));
+            return;
+        }
+        if (pause.isZero() && !tokenWasStale && !Errors.isTransient(error)) {
+            LOG.warn("watch stream failed, retrying error={}", error.getMessage());
+        }
+        timeoutDetail = ": " + error.getMessage();
+        pause = Comparators.min(pause.plus(PAUSE_STEP), MAX_PAUSE);
+        reconnecting = true;
+        runtime.schedule(pause, () -> serial.execute(this::connect));
+    }
+
+    void fail(ResumingWatch watch, Throwable failure) {
+        detach(watch);
+        watch.fail(failure);
+    }
+
+    void retry(ResumingWatch watch) {
+        detach(watch);
+        runtime.schedule(MAX_PAUSE, () -> add(watch));
+    }
+
+    /** Leaves the backlog of a slow listener in the member's history, until the listener has emptied its queue. */
+    void suspend(ResumingWatch watch) {
+        detach(watch);
+        watch.afterQueuedEvents(() -> add(watch));
+    }
+
+    /** Resumes a watch only if the member that sent this header continues the watch's history. */
+    void verify(ResumingWatch watch, ResponseHeader header) {
+        detach(watch);
+        history.verify(watch.keys(), watch.cursor(), header)
+                .whenCompleteAsync(
+                        (done, failure) -> {
+                            if (failure == null) {
+                                watch.cursor().observe(header);
+                                runtime.retryLater(() -> add(watch));
+                            } else if (Errors.isTransient(failure)) {
+                                retry(watch);
+                            } else {
+                                fail(watch, Errors.unwrap(failure));
+                            }
+                        },
+                        serial);
+    }
+}

@@ -1,0 +1,249 @@
+package io.metastore.embedded.internal;
+
+import io.grpc.Status;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.ResponseHeader;
+import io.metastore.api.rpc.WatchCancelRequest;
+import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.api.rpc.WatchProgressRequest;
+import io.metastore.api.rpc.WatchRequest;
+import io.metastore.api.rpc.WatchResponse;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.RejectedException;
+import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.Invoker;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.Executor;
+
+/** One Watch call. It registers watches on a member, and routes the responses to them. */
+final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
+    private static final long NO_WATCH = -1;
+    private static final long FROM_NOW = 0;
+    private static final int MAX_PENDING = 512;
+    private static final WatchRequest PROGRESS_REQUEST = WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build();
+
+    private final WatchMultiplexer owner;
+    private final Set<ResumingWatch> waiting = new LinkedHashSet<>();
+    private final Queue<Entry> pending = new ArrayDeque<>();
+    private final Map<Long, Entry> registered = new HashMap<>();
+    /** The pending and registered entries, except those of removed watches. */
+    private final Map<ResumingWatch, Entry> entries = new HashMap<>();
+
+    private Peer peer = Peer.UNKNOWN;
+    private long lastId;
+    private long knownRevision;
+    private long progressRequests;
+    private long progressResponses;
+    private long activeNanos = System.nanoTime();
+
+    private enum Peer {
+        UNKNOWN,
+        MEMBER,
+        /** etcd's gRPC proxy assigns its own IDs from 0, confirms watches in any order, and ignores progress requests. */
+        PROXY
+    }
+
+    private static final class Entry {
+        final ResumingWatch watch;
+        final WatchCreateRequest request;
+        final long earlierProgressRequests;
+        long id = NO_WATCH;
+        long createdRevision;
+        boolean synced;
+
+        Entry(ResumingWatch watch, WatchCreateRequest request, long earlierProgressRequests) {
+            this.watch = watch;
+            this.request = request;
+            this.earlierProgressRequests = earlierProgressRequests;
+        }
+    }
+
+    WatchStream(WatchMultiplexer owner, Invoker invoker, Executor serial) {
+        super(invoker, serial);
+        this.owner = owner;
+    }
+
+    void add(ResumingWatch watch) {
+        waiting.add(watch);
+        sendCreations();
+    }
+
+    void remove(ResumingWatch watch) {
+        waiting.remove(watch);
+        Entry entry = entries.remove(watch);
+        if (entry != null && registered.remove(entry.id) != null) {
+            sendCancellation(entry.id);
+        }
+    }
+
+    private void sendCreations() {
+        while (!waiting.isEmpty() && pending.size() < (peer == Peer.MEMBER ? MAX_PENDING : 1)) {
+            ResumingWatch watch = waiting.iterator().next();
+            waiting.remove(watch);
+            // One start revision in the future would block the progress responses of the whole stream.
+            long next = watch.cursor().next();
+            long start = next > knownRevision && peer != Peer.PROXY ? FROM_NOW : next;
+            Entry entry = new Entry(
+                    watch,
+                    watch.request().setWatchId(++lastId).setStartRevision(start).build(),
+                    progressRequests);
+            if (!expectsResponse()) {
+                activeNanos = System.nanoTime();
+            }
+            pending.add(entry);
+            entries.put(watch, entry);
+            send(WatchRequest.newBuilder().setCreateRequest(entry.request).build());
+        }
+    }
+
+    private void sendCancellation(long id) {
+        send(WatchRequest.newBuilder()
+                .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+                .build());
+    }
+
+    /** Keeps the resume revision of quiet watches ahead of compaction. */
+    void requestProgress() {
+        if (peer == Peer.MEMBER) {
+            progressRequests++;
+            send(PROGRESS_REQUEST);
+        }
+    }
+
+    private boolean expectsResponse() {
+        return peer == Peer.MEMBER || !pending.isEmpty();
+    }
+
+    Duration silence() {
+        return Duration.ofNanos(expectsResponse() ? System.nanoTime() - activeNanos : 0);
+    }
+
+    @Override
+    void onResponse(WatchResponse response) {
+        activeNanos = System.nanoTime();
+        knownRevision = Math.max(knownRevision, response.getHeader().getRevision());
+        Entry entry = registered.get(response.getWatchId());
+        if (entry != null) {
+            route(entry, response);
+        } else if (response.getCreated()) {
+            onCreated(pending.remove(), response);
+            sendCreations();
+        } else if (response.getWatchId() == NO_WATCH && !response.getCanceled()) {
+            onStreamProgress(response.getHeader());
+        }
+    }
+
+    private void onCreated(Entry entry, WatchResponse response) {
+        ResumingWatch watch = entry.watch;
+        boolean isWanted = entry.equals(entries.get(watch));
+        if (response.getCanceled()) {
+            if (isWanted) {
+                onCanceled(watch, response);
+            }
+            return;
+        }
+        entry.id = response.getWatchId();
+        if (peer == Peer.UNKNOWN) {
+            peer = entry.id == entry.request.getWatchId() ? Peer.MEMBER : Peer.PROXY;
+        }
+        owner.onAccepted();
+        if (isWanted) {
+            registered.put(entry.id, entry);
+            confirm(entry, response.getHeader());
+        } else {
+            sendCancellation(entry.id);
+        }
+    }
+
+    private void confirm(Entry entry, ResponseHeader header) {
+        ResumingWatch watch = entry.watch;
+        WatchCursor cursor = watch.cursor();
+        boolean needsHistory = cursor.next() != FROM_NOW && cursor.next() <= header.getRevision();
+        if (cursor.isOtherCluster(header) || cursor.isAheadOf(header)) {
+            owner.verify(watch, header);
+        } else if (needsHistory && entry.request.getStartRevision() == FROM_NOW) {
+            remove(watch);
+            waiting.add(watch);
+        } else {
+            boolean followsScan = !watch.wasRegistered() && cursor.clusterId() != 0;
+            entry.synced = !needsHistory || followsScan || peer == Peer.PROXY;
+            entry.createdRevision = header.getRevision();
+            cursor.observe(header);
+            cursor.onRegistered(header.getRevision());
+            watch.onRegistered(entry.synced);
+        }
+    }
+
+    private void route(Entry entry, WatchResponse response) {
+        ResumingWatch watch = entry.watch;
+        ResponseHeader header = response.getHeader();
+        if (response.getCanceled() || response.getCompactRevision() > 0) {
+            onCanceled(watch, response);
+        } else if (watch.cursor().isOtherCluster(header)) {
+            owner.verify(watch, header); // a proxy has reconnected
+        } else if (response.getEventsCount() > 0) {
+            watch.cursor().observe(header);
+            if (!watch.offer(response)) {
+                owner.suspend(watch);
+            }
+        } else if (!response.getCreated()) {
+            watch.cursor().observe(header);
+            watch.cursor().onProgress(header.getRevision());
+        }
+    }
+
+    private void onStreamProgress(ResponseHeader header) {
+        progressResponses++;
+        owner.onAllSynced();
+        for (Entry entry : registered.values()) {
+            // In etcd a confirmation can overtake an earlier progress response, which says nothing about the new watch.
+            if (header.getRevision() > entry.createdRevision || progressResponses > entry.earlierProgressRequests) {
+                entry.watch.cursor().observe(header);
+                entry.watch.cursor().onProgress(header.getRevision());
+            }
+            if (!entry.synced && header.getRevision() >= entry.createdRevision) {
+                entry.synced = true;
+                entry.watch.onSynced();
+            }
+        }
+    }
+
+    private void onCanceled(ResumingWatch watch, WatchResponse response) {
+        CallException cause = Errors.ofCancellation(response);
+        if (response.getCompactRevision() > 0) {
+            owner.fail(
+                    watch,
+                    new RejectedException(
+                            Reason.COMPACTED,
+                            EtcdError.COMPACTED.text() + "; the oldest revision is " + response.getCompactRevision()));
+        } else if (discardTokenIfStale(cause)) {
+            fail(cause); // the token belongs to the stream
+        } else if (Errors.isTransient(Errors.ofRead(cause))
+                || (watch.wasRegistered() && response.getCreated() && cause.error() == null)) {
+            owner.retry(watch); // for example, the member still counts the watches of a broken connection
+        } else {
+            owner.fail(watch, Errors.ofRead(cause));
+        }
+    }
+
+    @Override
+    void onFailure(CallException failure) {
+        if (failure.status().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+            // An oversized key would break every new stream too.
+            pending.stream()
+                    .filter(entry -> !entry.watch.wasRegistered())
+                    .max(Comparator.comparingInt(entry -> entry.request.getSerializedSize()))
+                    .ifPresent(largest -> owner.fail(largest.watch, Errors.ofRead(failure)));
+        }
+        owner.onStreamFailure(failure, discardTokenIfStale(failure));
+    }
+}

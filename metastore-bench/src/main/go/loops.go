@@ -56,6 +56,7 @@ func emitPercentiles(name string, millis []float64) {
 		sorted := slices.Sorted(slices.Values(millis))
 		emit(name+"-p50-ms", sorted[count/2])
 		emit(name+"-p99-ms", sorted[count*99/100])
+		emit(name+"-p999-ms", sorted[count*999/1000])
 		emit(name+"-max-ms", sorted[count-1])
 	}
 }

@@ -22,6 +22,10 @@ func main() {
 	name := flag.String("scenario", "production", "production, cutover or standby")
 	phases := flag.String("phases", "", "production: comma-separated phases")
 	divisor := flag.Int("divisor", 1, "production: divides durations and counts")
+	objects := flag.Int("objects", 5000, "production: number of objects")
+	size := flag.Int("size", 6000, "production: bytes per object")
+	updates := flag.Int("updates", 100, "production: steady updates per second, and as many reads")
+	seconds := flag.Int("seconds", 40, "production: duration of the steady phase")
 	var config pairConfig
 	flag.StringVar(&config.etcd, "etcd", "etcd", "cutover, standby: the source's executable")
 	flag.IntVar(&config.sourceSize, "source-members", clusterSize, "cutover, standby: members of the source")
@@ -33,11 +37,16 @@ func main() {
 	flag.Parse()
 	config.metastore = flag.Args()
 	scenario := map[string]func(*testbed) error{
-		"production": func(t *testbed) error { return runRound(t, flag.Args(), strings.Split(*phases, ","), *divisor) },
-		"cutover":    func(t *testbed) error { return runCutover(t, config, *apiServer) },
-		"standby":    func(t *testbed) error { return measureLag(t, config, *rate, *duration) },
+		"production": func(t *testbed) error {
+			load := roundConfig{objects: *objects, objectBytes: *size, interval: time.Second / time.Duration(*updates),
+				steadySeconds: *seconds, divisor: *divisor}
+			return runRound(t, flag.Args(), strings.Split(*phases, ","), load)
+		},
+		"cutover": func(t *testbed) error { return runCutover(t, config, *apiServer) },
+		"standby": func(t *testbed) error { return measureLag(t, config, *rate, *duration) },
 	}[*name]
-	if flag.NArg() == 0 || scenario == nil || min(*divisor, *rate, config.sourceSize, config.standbySize) < 1 || *duration < time.Second {
+	if flag.NArg() == 0 || min(*objects, *size, *updates, *seconds) < 1 ||
+		scenario == nil || min(*divisor, *rate, config.sourceSize, config.standbySize) < 1 || *duration < time.Second {
 		flag.Usage()
 		os.Exit(2)
 	}

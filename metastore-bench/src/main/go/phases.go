@@ -5,22 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-const requestInterval = time.Second / 100
+type roundConfig struct {
+	objects, objectBytes int
+	interval             time.Duration // between steady updates, and between steady reads
+	steadySeconds        int
+	divisor              int
+}
 
 // round runs phases on one cluster. docs/benchmarks.md describes them.
 type round struct {
 	registry
+	roundConfig
 	cluster *cluster
-	divisor int
 }
 
-func runRound(t *testbed, command, names []string, divisor int) error {
+func runRound(t *testbed, command, names []string, config roundConfig) error {
 	c, err := newCluster(t, "m", clusterSize, command)
 	if err != nil {
 		return err
@@ -33,11 +39,13 @@ func runRound(t *testbed, command, names []string, divisor int) error {
 		return err
 	}
 	defer client.Close()
-	r := &round{cluster: c, divisor: divisor}
-	r.registry = registry{client: client, pods: r.count(5000)}
+	r := &round{cluster: c, roundConfig: config}
+	r.registry = registry{client: client, pods: r.count(config.objects), podBytes: config.objectBytes}
 	phases := map[string]func() error{
 		"idle": r.idle, "load": r.load, "steady": r.steady, "list": r.list,
 		"connect": r.connect, "peak": r.peak, "restart": r.restart, "failover": r.failover,
+		"scans": r.scans, "lists": r.lists, "writes": r.writes, "reconnect": r.reconnect,
+		"snapshot": r.snapshot, "revoke": r.revoke, "delete": r.deleteRange, "overload": r.overload,
 	}
 	for _, name := range names {
 		phase, found := phases[name]
@@ -55,6 +63,18 @@ func (r *round) count(full int) int { return max(1, full/r.divisor) }
 
 func (r *round) seconds(full int) time.Duration {
 	return time.Duration(full) * time.Second / time.Duration(r.divisor)
+}
+
+// during sends one update and one read per interval until the action returns.
+func (r *round) during(interval time.Duration, action func()) (updates, reads samples) {
+	ctx, stop := context.WithCancel(context.Background())
+	var loops sync.WaitGroup
+	loops.Go(func() { updates = openLoop(ctx, interval, r.update) })
+	loops.Go(func() { reads = openLoop(ctx, interval, r.read) })
+	action()
+	stop()
+	loops.Wait()
+	return updates, reads
 }
 
 func (r *round) idle() error {
@@ -84,13 +104,8 @@ func (r *round) steady() error {
 		go func() { watchResults <- watchUntil(client, endMarker) }()
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), r.seconds(40))
-	defer cancel()
 	before := sampleUsage(r.cluster)
-	readResult := make(chan samples, 1)
-	go func() { readResult <- openLoop(ctx, requestInterval, r.read) }()
-	updates := openLoop(ctx, requestInterval, r.update)
-	reads := <-readResult
+	updates, reads := r.during(r.interval, func() { time.Sleep(r.seconds(r.steadySeconds)) })
 	sampleUsage(r.cluster).emitSince(before, "steady")
 	updates.emit("update")
 	reads.emit("read")
@@ -121,13 +136,17 @@ func (r *round) connect() error {
 }
 
 func (r *round) peak() error {
-	start := time.Now()
-	updates, err := closedLoop(200, func(int) bool { return time.Since(start) < r.seconds(10) }, r.update)
-	if err != nil {
-		return err
+	rate, err := r.peakRate()
+	if err == nil {
+		emit("peak-updates-per-s", rate)
 	}
-	emit("peak-updates-per-s", float64(updates)/time.Since(start).Seconds())
-	return nil
+	return err
+}
+
+func (r *round) peakRate() (float64, error) {
+	start := time.Now()
+	updates, err := closedLoop(200, func(n int) bool { return n == 0 || time.Since(start) < r.seconds(10) }, r.update)
+	return float64(updates) / time.Since(start).Seconds(), err
 }
 
 // restart counts failed updates and tolerates them: the client cannot retry a write that a stopping member has received.
@@ -135,7 +154,7 @@ func (r *round) restart() error {
 	ctx, stopUpdates := context.WithCancel(context.Background())
 	defer stopUpdates()
 	updates := make(chan samples, 1)
-	go func() { updates <- openLoop(ctx, requestInterval, r.update) }()
+	go func() { updates <- openLoop(ctx, r.interval, r.update) }()
 	var total float64
 	for _, m := range r.cluster.members {
 		time.Sleep(r.seconds(2))

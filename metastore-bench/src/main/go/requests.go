@@ -14,7 +14,6 @@ const (
 	registryPrefix = "/registry/"
 	podPrefix      = registryPrefix + "pods/"
 	namespaces     = 50
-	podBytes       = 6000
 	nodes          = 1000
 	heartbeatBytes = 500
 	pageSize       = 500
@@ -23,8 +22,9 @@ const (
 
 // registry makes requests like those of a Kubernetes API server, and checks the responses.
 type registry struct {
-	client *clientv3.Client
-	pods   int
+	client   *clientv3.Client
+	pods     int
+	podBytes int
 }
 
 // do cancels the request after requestTimeout. It sends no gRPC deadline.
@@ -40,9 +40,9 @@ func do(client *clientv3.Client, op clientv3.Op) (clientv3.OpResponse, error) {
 	return response, err
 }
 
-func podKey(n int) string {
-	return fmt.Sprintf("%sns%02d/pod-%06d", podPrefix, n%namespaces, n)
-}
+func namespacePrefix(n int) string { return fmt.Sprintf("%sns%02d/", podPrefix, n%namespaces) }
+
+func podKey(n int) string { return fmt.Sprintf("%spod-%06d", namespacePrefix(n), n) }
 
 func randomLetters(length int) string {
 	const alphabet = "abcdefghijklmnopqrstuvwxyz"
@@ -54,22 +54,26 @@ func randomLetters(length int) string {
 }
 
 func (r registry) create(n int) error {
-	_, err := do(r.client, clientv3.OpPut(podKey(n), randomLetters(podBytes)))
+	_, err := do(r.client, clientv3.OpPut(podKey(n), randomLetters(r.podBytes)))
 	return err
 }
 
-// update runs a transaction whose guard always holds. Every fifth one writes a pod, and the rest write node heartbeats.
-func (r registry) update(n int) error {
+// updateOp is a transaction whose guard always holds. Every fifth one writes a pod, and the rest write node heartbeats.
+func (r registry) updateOp(n int) clientv3.Op {
 	key, size := fmt.Sprintf("%sleases/node-%04d", registryPrefix, n%nodes), heartbeatBytes
 	if n%5 == 0 {
-		key, size = podKey(rand.Intn(r.pods)), podBytes
+		key, size = podKey(rand.Intn(r.pods)), r.podBytes
 	}
-	response, err := do(r.client, clientv3.OpTxn(
+	return clientv3.OpTxn(
 		[]clientv3.Cmp{clientv3.Compare(clientv3.ModRevision(key), ">", -1)},
 		[]clientv3.Op{clientv3.OpPut(key, randomLetters(size))},
-		[]clientv3.Op{clientv3.OpGet(key)}))
+		[]clientv3.Op{clientv3.OpGet(key)})
+}
+
+func (r registry) update(n int) error {
+	response, err := do(r.client, r.updateOp(n))
 	if err == nil && !response.Txn().Succeeded {
-		return fmt.Errorf("the guard on %s failed", key)
+		return fmt.Errorf("the guard of update %d failed", n)
 	}
 	return err
 }
@@ -80,7 +84,7 @@ func (r registry) read(int) error {
 	if err != nil {
 		return err
 	}
-	if kvs := response.Get().Kvs; len(kvs) != 1 || len(kvs[0].Value) != podBytes {
+	if kvs := response.Get().Kvs; len(kvs) != 1 || len(kvs[0].Value) != r.podBytes {
 		return fmt.Errorf("%s is missing or has the wrong size", key)
 	}
 	return nil

@@ -4,8 +4,12 @@ import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.runner.PairedRunner;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -16,17 +20,51 @@ import picocli.CommandLine.Option;
                 + " Prints raw figures to standard error and Markdown tables to standard output. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class ProductionCommand extends DriverCommand {
-    private static final List<String> PHASES =
+    private static final List<String> BASIC_PHASES =
             List.of("idle", "load", "steady", "list", "connect", "peak", "restart", "failover");
 
-    @Option(names = "--no-etcd", description = "measure MetaStore alone")
+    /** The phases that add data come last, so that they do not enlarge the snapshot. */
+    private static final List<String> HEAVY_PHASES =
+            List.of("snapshot", "scans", "lists", "reconnect", "revoke", "delete", "writes", "overload");
+
+    private static final List<String> PHASES =
+            Stream.concat(BASIC_PHASES.stream(), HEAVY_PHASES.stream()).toList();
+
+    private static final Map<String, List<String>> GROUPS = Map.of("heavy", HEAVY_PHASES, "all", PHASES);
+
+    @Option(
+            names = "--baseline",
+            description = "launcher of another MetaStore build to measure too, with the same arguments")
+    private @Nullable Path baseline;
+
+    @Option(names = "--objects", defaultValue = "5000", description = "objects to load (${DEFAULT-VALUE})")
+    private int objects;
+
+    @Option(names = "--size", defaultValue = "6000", description = "bytes per object (${DEFAULT-VALUE})")
+    private int size;
+
+    @Option(
+            names = "--rate",
+            defaultValue = "100",
+            description = "updates and reads per second, each; half beside a heavy client (${DEFAULT-VALUE})")
+    private int rate;
+
+    @Option(names = "--seconds", defaultValue = "40", description = "duration of the steady phase (${DEFAULT-VALUE})")
+    private int seconds;
+
+    @Option(names = "--no-etcd", description = "do not measure etcd")
     private boolean noEtcd;
 
     @Option(names = "--rounds", defaultValue = "3", description = "new clusters per server (${DEFAULT-VALUE})")
     private int rounds;
 
-    @Option(names = "--phases", split = ",", description = "any of ${DEFAULT-VALUE}; steady and list imply load")
-    private List<String> phases = new ArrayList<>(PHASES);
+    @Option(
+            names = "--phases",
+            split = ",",
+            description =
+                    "any of ${DEFAULT-VALUE}, which are the default; snapshot, scans, lists, reconnect, revoke,"
+                            + " delete, writes and overload, or heavy for these eight; or all. Phases that read objects imply load.")
+    private List<String> phases = new ArrayList<>(BASIC_PHASES);
 
     @Option(names = "--short", description = "a functional check with a tenth of the data and durations")
     private boolean shortForm;
@@ -40,6 +78,13 @@ public final class ProductionCommand extends DriverCommand {
         if (rounds < 1) {
             throw new IllegalArgumentException("--rounds must be at least 1, not " + rounds);
         }
+        requireRange("--objects", objects, 1, 10_000_000);
+        requireRange("--size", size, 1, 1 << 20);
+        requireRange("--rate", rate, 1, 100_000);
+        requireRange("--seconds", seconds, 1, 86_400);
+        phases = phases.stream()
+                .flatMap(name -> GROUPS.getOrDefault(name, List.of(name)).stream())
+                .toList();
         if (phases.isEmpty() || !PHASES.containsAll(phases)) {
             throw new IllegalArgumentException("--phases must be among " + PHASES + ", not " + phases);
         }
@@ -51,7 +96,11 @@ public final class ProductionCommand extends DriverCommand {
     @Override
     int measure() throws IOException, InterruptedException {
         checkOptions();
-        List<ServerProgram> programs = noEtcd ? List.of(metastore()) : List.of(etcd(), metastore());
+        List<ServerProgram> programs = new ArrayList<>(noEtcd ? List.of(metastore()) : List.of(etcd(), metastore()));
+        if (baseline != null) {
+            programs.add(ServerProgram.of(
+                    ProductionTable.BASELINE, baseline, List.of(), metastore().extraArguments()));
+        }
         GoDriver driver = driver();
         List<String> notes = describe(programs);
         ProductionTable table = new ProductionTable();
@@ -79,6 +128,8 @@ public final class ProductionCommand extends DriverCommand {
     private List<String> describe(List<ServerProgram> programs) throws IOException {
         List<String> notes = prepare(programs);
         notes.add("rounds: " + rounds + "; cells are median (minimum..maximum), and ratios compare the medians");
+        notes.add("load: " + objects + " objects of " + size + " bytes; steady: " + rate + " updates per second for "
+                + seconds + " s");
         if (shortForm) {
             notes.add("short form: a tenth of the stated data and durations");
         }
@@ -86,10 +137,19 @@ public final class ProductionCommand extends DriverCommand {
     }
 
     private List<String> roundArguments(ServerProgram program) {
-        boolean readsData = phases.contains("steady") || phases.contains("list");
+        boolean readsData = phases.contains("steady")
+                || phases.contains("list")
+                || phases.stream().anyMatch(HEAVY_PHASES::contains);
         List<String> selected = PHASES.stream()
                 .filter(phase -> phases.contains(phase) || (readsData && phase.equals("load")))
                 .toList();
-        return driverArguments(program, "-phases=" + String.join(",", selected), "-divisor=" + (shortForm ? 10 : 1));
+        return driverArguments(
+                program,
+                "-phases=" + String.join(",", selected),
+                "-divisor=" + (shortForm ? 10 : 1),
+                "-objects=" + objects,
+                "-size=" + size,
+                "-updates=" + rate,
+                "-seconds=" + seconds);
     }
 }

@@ -7,11 +7,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Collects the driver's figures over all rounds, and renders their medians, ranges and ratios. */
 final class ProductionTable {
     static final String ETCD = "etcd";
     static final String METASTORE = "metastore";
+    static final String BASELINE = "baseline";
 
     private record Row(String figure, String label) {}
 
@@ -24,8 +26,8 @@ final class ProductionTable {
             new Row("steady-millicores", "CPU per member, steady, millicores"),
             new Row("idle-millicores", "CPU per member, idle, millicores"),
             new Row("steady-rss-mib", "RSS per member, steady, MiB"),
-            new Row("load-ms", "First 5,000 puts, ms"),
-            new Row("next-lists-ms", "List 30 MB, ms"),
+            new Row("load-ms", "Loading the objects, ms"),
+            new Row("next-lists-ms", "List of all objects, ms"),
             new Row("restart-ms", "Restart of a member, ms"),
             new Row("restart-update-p99-ms", "Update p99 in a rolling restart, ms"),
             new Row("failover-ms", "Outage after the leader is killed, ms"),
@@ -35,13 +37,47 @@ final class ProductionTable {
             new Row("bootstrap-ms", "Start of a new cluster, ms"),
             new Row("idle-rss-mib", "RSS per member, idle, MiB"),
             new Row("read-p50-ms", "Read p50, ms"),
+            new Row("update-p999-ms", "Update p99.9, ms"),
+            new Row("read-p999-ms", "Read p99.9, ms"),
             new Row("update-max-ms", "Slowest update, ms"),
             new Row("read-max-ms", "Slowest read, ms"),
             new Row("first-list-ms", "First list, ms"),
             new Row("connect-ms", "New connection and one read, ms"),
             new Row("restart-update-errors", "Failed updates in a rolling restart"));
 
+    private static final List<Row> NEIGHBOURS = Stream.of(
+                    beside("scans", true),
+                    beside("lists", true),
+                    beside("writes", true),
+                    beside("reconnect", false),
+                    beside("snapshot", false),
+                    beside("revoke", false),
+                    beside("delete", false))
+            .flatMap(List::stream)
+            .toList();
+
+    private static final List<Row> OVERLOAD = List.of(
+            new Row("overload-peak-per-s", "Peak updates per second (higher is better)"),
+            new Row("overload-offered-percent", "Offered load, % of the peak"),
+            new Row("overload-goodput-percent", "Updates within their deadline, % of the peak (higher is better)"),
+            new Row("overload-leases-lost", "Leases lost"),
+            new Row("overload-elections", "Elections"),
+            new Row("overload-after-update-p99-ms", "Update p99 5 s afterwards, ms"),
+            new Row("overload-after-read-p99-ms", "Read p99 5 s afterwards, ms"),
+            new Row("overload-after-errors", "Failed requests 5 s afterwards"));
+
     private final Map<Series, List<Double>> values = new HashMap<>();
+
+    /** @param repeats whether the heavy client sends requests for a fixed time */
+    private static List<Row> beside(String phase, boolean repeats) {
+        return List.of(
+                new Row(phase + "-update-p99-ms", phase + ": update p99, ms"),
+                new Row(phase + "-read-p99-ms", phase + ": read p99, ms"),
+                new Row(phase + "-light-errors", phase + ": failed updates and reads"),
+                repeats
+                        ? new Row(phase + "-per-s", phase + ": heavy requests per second (higher is better)")
+                        : new Row(phase + "-ms", phase + ": duration of the heavy work, ms"));
+    }
 
     void add(String server, String figure, double value) {
         values.computeIfAbsent(new Series(server, figure), unused -> new ArrayList<>())
@@ -49,26 +85,40 @@ final class ProductionTable {
     }
 
     String toMarkdown() {
-        return table("Lower is better", HEADLINE) + table("Other figures", DETAILS);
+        return table("Lower is better", HEADLINE)
+                + table("Other figures", DETAILS)
+                + table("Beside a heavy client", NEIGHBOURS)
+                + table("Overload", OVERLOAD);
     }
 
     private String table(String title, List<Row> rows) {
+        boolean hasBaseline =
+                values.keySet().stream().anyMatch(series -> series.server().equals(BASELINE));
+        int columns = hasBaseline ? 6 : 4;
         List<List<String>> lines = new ArrayList<>();
         for (Row row : rows) {
             Series etcd = new Series(ETCD, row.figure());
             Series metastore = new Series(METASTORE, row.figure());
-            if (values.containsKey(etcd) || values.containsKey(metastore)) {
-                double ratio = spread(metastore).median() / spread(etcd).median();
-                lines.add(List.of(
+            Series baseline = new Series(BASELINE, row.figure());
+            if (Stream.of(etcd, metastore, baseline).anyMatch(values::containsKey)) {
+                List<String> cells = List.of(
                         row.label(),
                         Numbers.text(spread(etcd)),
                         Numbers.text(spread(metastore)),
-                        Double.isFinite(ratio) ? Numbers.text(ratio) : "-"));
+                        ratio(metastore, etcd),
+                        Numbers.text(spread(baseline)),
+                        ratio(metastore, baseline));
+                lines.add(cells.subList(0, columns));
             }
         }
-        return lines.isEmpty()
-                ? ""
-                : "\n" + Markdown.table(List.of(title, "etcd", "MetaStore", "MetaStore / etcd"), lines);
+        List<String> header =
+                List.of(title, "etcd", "MetaStore", "MetaStore / etcd", "Baseline", "MetaStore / baseline");
+        return lines.isEmpty() ? "" : "\n" + Markdown.table(header.subList(0, columns), lines);
+    }
+
+    private String ratio(Series series, Series reference) {
+        double ratio = spread(series).median() / spread(reference).median();
+        return Double.isFinite(ratio) ? Numbers.text(ratio) : "-";
     }
 
     private Spread spread(Series series) {

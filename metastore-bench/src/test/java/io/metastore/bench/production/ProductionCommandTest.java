@@ -69,9 +69,29 @@ class ProductionCommandTest {
         assertThat(calls.get(1)).endsWith("/metastore --storage-engine=memory");
     }
 
+    @Test
+    void comparesHeavyPhasesWithABaselineAtTheGivenSize() throws IOException {
+        CommandRun run = run(
+                "echo scans-read-p99-ms $n",
+                "--rounds=1",
+                "--phases=heavy",
+                "--baseline=" + script("old", ""),
+                "--objects=7",
+                "--size=8",
+                "--rate=9",
+                "--seconds=10");
+
+        assertThat(Files.readAllLines(dir.resolve("driver.calls")))
+                .hasSize(3)
+                .allMatch(call -> call.contains("-phases=load,snapshot,scans,"))
+                .allMatch(call -> call.contains(" -objects=7 -size=8 -updates=9 -seconds=10 "));
+        assertThat(run.out()).contains("| scans: read p99, ms | 1.00 | 2.00 | 2.00 | 3.00 | 0.67 |");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "--rounds=0, at least 1",
+        "--rate=0, --rate must be 1 to",
         "--port=65535, 1 to 65530",
         "--phases=warm, not [warm]",
         "--no-etcd, cannot be combined"

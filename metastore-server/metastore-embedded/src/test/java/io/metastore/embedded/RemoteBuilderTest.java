@@ -124,7 +124,7 @@ class RemoteBuilderTest {
                         "must not contain credentials", MetaStore.remote("http://user:password@" + address),
                         "not https", MetaStore.remote("http://" + address).trustedCa(empty),
                         "missing.pem", MetaStore.remote(address).trustedCa(directory.resolve("missing.pem")),
-                        "no unencrypted private key", MetaStore.remote(address).clientCertificate(empty, empty),
+                        "no certificate in the file", MetaStore.remote(address).clientCertificate(empty, empty),
                         "not both", MetaStore.remote(address).trustedCa(empty).tls(SSLContext.getDefault()),
                         "must be positive", MetaStore.remote(address).timeout(Duration.ZERO))
                 .forEach((message, builder) -> assertThatThrownBy(builder::connect)

@@ -2,6 +2,7 @@ package io.metastore.server.auth;
 
 import java.security.GeneralSecurityException;
 import java.security.Key;
+import java.security.KeyFactory;
 import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -128,5 +129,15 @@ enum JwtAlgorithm {
             signature.setParameter(parameters);
         }
         return signature;
+    }
+
+    KeyFactory keyFactory() throws GeneralSecurityException {
+        return KeyFactory.getInstance(
+                switch (kind()) {
+                    case RSA -> "RSA";
+                    case EC -> "EC";
+                    case ED -> "Ed25519";
+                    case HMAC -> throw new IllegalArgumentException("a shared secret is not a PEM key");
+                });
     }
 }

@@ -1,6 +1,7 @@
 package io.metastore.server.auth;
 
 import io.metastore.api.EtcdError;
+import io.metastore.internal.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -138,7 +139,7 @@ public final class TokenOptions {
     private static JwtTokens withKeys(
             JwtAlgorithm algorithm, byte[] privatePem, byte[] publicPem, Duration ttl, InstantSource clock)
             throws InvalidOptionsException, GeneralSecurityException {
-        PublicKey given = publicPem.length == 0 ? null : PemKeys.publicKey(publicPem, algorithm);
+        PublicKey given = publicPem.length == 0 ? null : Pem.publicKey(publicPem, algorithm.keyFactory());
         if (privatePem.length == 0) {
             if (given == null) {
                 throw new InvalidOptionsException(EtcdError.MISSING_KEY_DATA, "priv-key or pub-key", null);
@@ -146,9 +147,9 @@ public final class TokenOptions {
             requireCurve(algorithm, given);
             return new JwtTokens(algorithm, null, given, ttl, clock);
         }
-        PrivateKey signer = PemKeys.privateKey(privatePem, algorithm);
+        PrivateKey signer = Pem.privateKey(privatePem, algorithm.keyFactory(), algorithm.curveBits());
         requireCurve(algorithm, signer);
-        PublicKey verifier = PemKeys.publicOf(signer, algorithm);
+        PublicKey verifier = Pem.publicOf(signer, algorithm.keyFactory());
         if (given != null && !given.equals(verifier)) {
             throw new InvalidOptionsException(EtcdError.KEY_MISMATCH, "priv-key and pub-key", null);
         }

@@ -1,9 +1,11 @@
 package io.metastore.server.cli;
 
+import io.metastore.internal.tls.DefaultCas;
 import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Arguments;
+import io.metastore.server.config.BackupConfig;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.HelpText;
 import io.metastore.server.config.Options;
@@ -36,12 +38,15 @@ public final class Commands {
 
     /** Runs a subcommand, or {@code serve} if the line names none. Returns the exit code. */
     public static int run(List<String> line, Map<String, String> environment, Task serve) {
+        DefaultCas.useHost();
         if (!line.isEmpty() && line.get(0).equals(SnapshotCommand.NAME)) {
             logToStandardError();
+            DefaultCas.shareWithLibraries();
             return SnapshotCommand.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (!line.isEmpty() && line.get(0).equals(BackupCommand.NAME)) {
             logToStandardError();
+            DefaultCas.shareWithLibraries();
             return BackupCommand.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (!line.isEmpty() && OfflineCommand.NAMES.contains(line.get(0))) {
@@ -68,6 +73,9 @@ public final class Commands {
         // The server does not use SNI, and the JDK fails the handshake for names that Go clients send, such as etcd_1.
         System.getProperties().putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
         return runConfigured(line, environment, (config, log) -> {
+            if (config.backup().flatMap(BackupConfig::s3).isPresent()) {
+                DefaultCas.shareWithLibraries();
+            }
             BackgroundTraining.schedule();
             return serve.run(config, log);
         });

@@ -2,6 +2,7 @@ package io.metastore.server.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
@@ -76,12 +77,14 @@ final class YamlFile {
                     }
                 })
                 .build();
+        byte[] text = {};
         try (InputStream in = Files.newInputStream(file)) {
-            if (Files.size(file) > MAX_BYTES) {
+            text = in.readNBytes(MAX_BYTES + 1);
+            if (text.length > MAX_BYTES) {
                 throw new ConfigException(file + ": configuration file exceeds " + MAX_BYTES + " bytes");
             }
             List<@Nullable Object> documents = new ArrayList<>();
-            for (Node document : new Compose(syntax).composeAllFromInputStream(in)) {
+            for (Node document : new Compose(syntax).composeAllFromInputStream(new ByteArrayInputStream(text))) {
                 documents.add(new YamlFile().convert(document, 0));
             }
             return documents;
@@ -90,8 +93,15 @@ final class YamlFile {
         } catch (IOException unreadable) {
             throw new ConfigException("open %s: %s".formatted(file, unreadable));
         } catch (YamlEngineException | IllegalArgumentException invalid) {
-            throw new ConfigException("%s is not valid YAML: %s".formatted(file, invalid.getMessage()));
+            throw new ConfigException("%s is not valid YAML: %s%s".formatted(file, invalid.getMessage(), hint(text)));
         }
+    }
+
+    /** Text copied from a web page often has this invisible character, and the parser then blames another line. */
+    private static String hint(byte[] file) {
+        String text = new String(file, UTF_8);
+        long line = text.substring(0, text.indexOf('\u00a0') + 1).lines().count();
+        return line == 0 ? "" : " (line " + line + " has a no-break space, U+00A0)";
     }
 
     /** Parses a YAML 1.1 boolean in any letter case. */

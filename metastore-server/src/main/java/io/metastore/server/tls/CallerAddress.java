@@ -1,5 +1,6 @@
 package io.metastore.server.tls;
 
+import io.metastore.internal.tls.SubjectAltNames;
 import io.metastore.server.dns.Resolver;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -24,8 +25,8 @@ final class CallerAddress {
 
     /** Names are looked up on {@code lookups}; fails with a {@link CertificateException}. */
     static CompletableFuture<Void> check(X509Certificate leaf, InetAddress caller, Executor lookups) {
-        List<String> addresses = AllowedNames.alternatives(leaf, AllowedNames.IP_ADDRESS);
-        List<String> names = AllowedNames.alternatives(leaf, AllowedNames.DNS_NAME);
+        List<String> addresses = SubjectAltNames.alternatives(leaf, SubjectAltNames.IP_ADDRESS);
+        List<String> names = SubjectAltNames.alternatives(leaf, SubjectAltNames.DNS_NAME);
         if ((addresses.isEmpty() && names.isEmpty()) || addresses.contains(caller.getHostAddress())) {
             return CompletableFuture.completedFuture(null);
         }

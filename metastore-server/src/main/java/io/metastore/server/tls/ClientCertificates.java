@@ -1,6 +1,8 @@
 package io.metastore.server.tls;
 
-import java.io.ByteArrayInputStream;
+import io.metastore.internal.tls.ChainVerifier;
+import io.metastore.internal.tls.Pem;
+import io.metastore.internal.tls.TlsFiles;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -8,7 +10,6 @@ import java.nio.file.Path;
 import java.security.cert.CRLException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
@@ -84,8 +85,7 @@ final class ClientCertificates {
             return known.serials;
         }
         try {
-            X509CRL list =
-                    (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(new ByteArrayInputStream(file));
+            X509CRL list = Pem.revocationList(file);
             Set<? extends X509CRLEntry> entries = list.getRevokedCertificates();
             Set<BigInteger> serials = entries == null
                     ? Set.of()

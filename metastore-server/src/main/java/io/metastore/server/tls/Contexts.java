@@ -1,6 +1,7 @@
 package io.metastore.server.tls;
 
-import io.metastore.server.auth.PemKeys;
+import io.metastore.internal.tls.Pem;
+import io.metastore.internal.tls.TlsFiles;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -89,7 +90,7 @@ final class Contexts {
         if (files.certificate().length == 0) {
             return false;
         }
-        X509Certificate own = PemKeys.certificates(files.certificate())[0];
+        X509Certificate own = Pem.certificates(files.certificate())[0];
         // Netty's BoringSSL cannot present an Ed25519 certificate. Remote certificates usually resemble our own.
         return own.getPublicKey() instanceof EdECPublicKey
                 || (receivesCertificates && !ProviderFallback.boringSslAccepts(own));

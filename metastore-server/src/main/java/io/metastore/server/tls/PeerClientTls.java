@@ -1,6 +1,9 @@
 package io.metastore.server.tls;
 
-import io.metastore.server.auth.PemKeys;
+import io.metastore.internal.tls.MemberTrustManager;
+import io.metastore.internal.tls.Pem;
+import io.metastore.internal.tls.ReloadedContext;
+import io.metastore.internal.tls.TlsFiles;
 import io.metastore.server.auth.SecretFiles;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -31,7 +34,7 @@ public final class PeerClientTls {
     private final TlsConfig config;
     private final ProviderFallback fallback = new ProviderFallback();
     /** If no TLS files are configured, this is null until the first TLS connection to a peer. */
-    private volatile @Nullable ReloadedContext context;
+    private volatile @Nullable ReloadedContext<Contexts> context;
 
     private PeerClientTls(TlsConfig config) {
         this.config = config;
@@ -53,9 +56,13 @@ public final class PeerClientTls {
         return tls;
     }
 
-    private static ReloadedContext read(TlsConfig config) throws IOException {
+    private static ReloadedContext<Contexts> read(TlsConfig config) throws IOException {
         CertificateFiles shown = config.client() != null ? config.client() : config.server();
-        return new ReloadedContext(shown, config.trustedCa(), files -> context(config, files));
+        return new ReloadedContext<>(
+                shown == null ? null : shown.certificate(),
+                shown == null ? null : shown.key(),
+                config.trustedCa(),
+                files -> context(config, files));
     }
 
     /** Creates the handler of a connection whose owner reconnects after a failed handshake. */
@@ -69,12 +76,12 @@ public final class PeerClientTls {
     }
 
     private Contexts current() {
-        ReloadedContext instance = context;
+        ReloadedContext<Contexts> instance = context;
         return (instance == null ? createContext() : instance).current();
     }
 
-    private synchronized ReloadedContext createContext() {
-        ReloadedContext instance = context;
+    private synchronized ReloadedContext<Contexts> createContext() {
+        ReloadedContext<Contexts> instance = context;
         if (instance == null) {
             try {
                 instance = read(config);
@@ -92,12 +99,14 @@ public final class PeerClientTls {
     }
 
     private static Contexts context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
+        MemberTrustManager trust =
+                config.isSelfSigned() ? MemberTrustManager.unverified() : MemberTrustManager.of(files.trustedCas());
         SslContextBuilder builder = SslContextBuilder.forClient()
                 .applicationProtocolConfig(PROTOCOLS)
-                .trustManager(MemberTrustManager.outbound(config, files));
+                .trustManager(trust.withServerCheck(config.allowed()::check));
         if (files.certificate().length > 0) {
-            X509Certificate[] chain = PemKeys.certificates(files.certificate());
-            builder.keyManager(PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey()), chain);
+            X509Certificate[] chain = Pem.certificates(files.certificate());
+            builder.keyManager(Pem.privateKeyOf(files.key(), chain[0].getPublicKey()), chain);
         }
         return new Contexts(builder, config, files, true);
     }

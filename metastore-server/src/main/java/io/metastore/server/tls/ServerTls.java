@@ -1,6 +1,9 @@
 package io.metastore.server.tls;
 
-import io.metastore.server.auth.PemKeys;
+import io.metastore.internal.tls.MemberTrustManager;
+import io.metastore.internal.tls.Pem;
+import io.metastore.internal.tls.ReloadedContext;
+import io.metastore.internal.tls.TlsFiles;
 import io.metastore.server.auth.SecretFiles;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -46,14 +49,15 @@ public final class ServerTls {
     private final TlsConfig config;
     private final Executor lookups;
     private final ClientCertificates clients;
-    private final ReloadedContext context;
+    private final ReloadedContext<Contexts> context;
     private final ProviderFallback fallback = new ProviderFallback();
 
     private ServerTls(TlsConfig config, CertificateFiles shown, Executor lookups) throws IOException {
         this.config = config;
         this.lookups = lookups;
         this.clients = new ClientCertificates(config.crl(), config.allowed());
-        this.context = new ReloadedContext(shown, config.trustedCa(), files -> context(config, files));
+        this.context = new ReloadedContext<>(
+                shown.certificate(), shown.key(), config.trustedCa(), files -> context(config, files));
     }
 
     /**
@@ -153,11 +157,11 @@ public final class ServerTls {
     }
 
     private static Contexts context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
-        X509Certificate[] chain = PemKeys.certificates(files.certificate());
-        PrivateKey key = PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey());
+        X509Certificate[] chain = Pem.certificates(files.certificate());
+        PrivateKey key = Pem.privateKeyOf(files.key(), chain[0].getPublicKey());
         SslContextBuilder builder = SslContextBuilder.forServer(key, chain).applicationProtocolConfig(PROTOCOLS);
         if (config.requiresClientCertificate()) {
-            builder.clientAuth(ClientAuth.REQUIRE).trustManager(MemberTrustManager.inbound(config, files));
+            builder.clientAuth(ClientAuth.REQUIRE).trustManager(MemberTrustManager.of(files.trustedCas()));
         }
         return new Contexts(builder, config, files, config.requiresClientCertificate());
     }

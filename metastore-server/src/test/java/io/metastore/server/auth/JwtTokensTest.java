@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.metastore.api.EtcdError;
+import io.metastore.internal.tls.Pem;
 import io.metastore.server.config.value.GoDuration;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.AuthStore;
@@ -251,7 +252,8 @@ class JwtTokensTest {
         for (int i = 0; i < 5; i++) {
             KeyPair pair = pairFor(JwtAlgorithm.EDDSA);
             assertThat(pair.getPrivate()).isInstanceOf(EdECPrivateKey.class);
-            assertThat(PemKeys.publicOf(pair.getPrivate(), JwtAlgorithm.EDDSA)).isEqualTo(pair.getPublic());
+            assertThat(Pem.publicOf(pair.getPrivate(), JwtAlgorithm.EDDSA.keyFactory()))
+                    .isEqualTo(pair.getPublic());
         }
     }
 

@@ -111,6 +111,12 @@ class InputFormsTest {
         }
     }
 
+    @Test
+    void syntaxErrorNamesANoBreakSpace() {
+        assertThatThrownBy(() -> ofFile("# member\nname:\u00a0a\ndata-dir: a"))
+                .hasMessageContaining("line 2 has a no-break space");
+    }
+
     private List<Callable<Options>> sources(Flag flag, String text) {
         return List.of(
                 () -> Options.of(Arguments.parse(List.of("--" + flag.flagName(), text)), Map.of()),

@@ -18,7 +18,7 @@ class StandbyOptionsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
         STANDBY_OF | http://root:hunter2,x@host:2379 | must not contain credentials
-        STANDBY_OF | http://host:2379, | expected an endpoint
+        STANDBY_OF | http:/host:2379 | expected an endpoint
         STANDBY_CACERT | ca.pem | is not https
         STANDBY_KEY | key.pem | --standby-cert and --standby-key
         STANDBY_USER | root | --standby-user and --standby-password-file

@@ -2,6 +2,7 @@ package io.metastore.server.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.internal.tls.SubjectAltNames;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ class AllowedNamesTest {
         try (InputStream pem = Files.newInputStream(issued.certificate())) {
             X509Certificate certificate =
                     (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(pem);
-            assertThat(AllowedNames.isFor(certificate, allowed)).isEqualTo(fits);
+            assertThat(SubjectAltNames.isFor(certificate, allowed)).isEqualTo(fits);
         }
     }
 }

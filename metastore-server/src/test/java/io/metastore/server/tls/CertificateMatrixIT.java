@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.reflect.Reflection;
-import io.metastore.server.auth.PemKeys;
+import io.metastore.internal.tls.Pem;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessMember;
@@ -324,7 +324,7 @@ class CertificateMatrixIT {
     }
 
     private static X509Certificate[] parse(String pem) throws CertificateException {
-        return PemKeys.certificates(pem.getBytes(UTF_8));
+        return Pem.certificates(pem.getBytes(UTF_8));
     }
 
     private static boolean isServed(ProcessMember server, String version, TestCertificate leaf, String chain)

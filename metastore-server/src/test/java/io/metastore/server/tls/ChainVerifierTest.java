@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.metastore.server.auth.PemKeys;
+import io.metastore.internal.tls.ChainVerifier;
+import io.metastore.internal.tls.Pem;
+import io.metastore.internal.tls.SubjectAltNames;
 import java.net.InetAddress;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -87,7 +89,7 @@ class ChainVerifierTest {
         verify(ca, pem);
         assertThat(CallerAddress.check(parse(pem)[0], InetAddress.getLoopbackAddress(), Runnable::run))
                 .isCompletedExceptionally();
-        assertThat(AllowedNames.isFor(parse(pem)[0], "127.0.0.2")).isTrue();
+        assertThat(SubjectAltNames.isFor(parse(pem)[0], "127.0.0.2")).isTrue();
     }
 
     @Test
@@ -118,6 +120,6 @@ class ChainVerifierTest {
     }
 
     private static X509Certificate[] parse(String pem) throws CertificateException {
-        return PemKeys.certificates(pem.getBytes(UTF_8));
+        return Pem.certificates(pem.getBytes(UTF_8));
     }
 }

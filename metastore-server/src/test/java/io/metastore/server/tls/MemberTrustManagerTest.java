@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.metastore.server.auth.PemKeys;
+import io.metastore.internal.tls.MemberTrustManager;
+import io.metastore.internal.tls.Pem;
+import io.metastore.internal.tls.TlsFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
@@ -32,11 +33,9 @@ class MemberTrustManagerTest {
 
     private void verify(TestCertificate peer, String host) throws Exception {
         Path ca = Files.writeString(directory.resolve("ca.pem"), peer.root().pem());
-        TlsConfig config =
-                new TlsConfig(null, null, null, ca, true, null, AllowedNames.ANY, true, List.of(), List.of());
-        MemberTrustManager.outbound(config, TlsFiles.read(null, null, ca))
+        MemberTrustManager.of(TlsFiles.read(null, null, ca).trustedCas())
                 .checkServerTrusted(
-                        PemKeys.certificates(peer.chain().getBytes(UTF_8)),
+                        Pem.certificates(peer.chain().getBytes(UTF_8)),
                         "UNKNOWN",
                         SSLContext.getDefault().createSSLEngine(host, 1));
     }

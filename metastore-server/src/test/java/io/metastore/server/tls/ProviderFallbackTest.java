@@ -3,6 +3,7 @@ package io.metastore.server.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.metastore.internal.tls.SubjectAltNames;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
@@ -95,8 +96,8 @@ class ProviderFallbackTest {
     @Test
     void serverForAnotherHostIsRejected() throws Exception {
         PeerClientTls client = PeerClientTls.load(config(ca.issue(), TLS_1_3));
-        ServerTls server =
-                ServerTls.load(config(ca.issue().named(AllowedNames.DNS_NAME, "other.test"), TLS_1_3), Runnable::run);
+        ServerTls server = ServerTls.load(
+                config(ca.issue().named(SubjectAltNames.DNS_NAME, "other.test"), TLS_1_3), Runnable::run);
 
         assertThat(handshake(client, server)).isEqualTo(Outcome.REJECTED);
         assertThat(handshake(client, server)).isEqualTo(Outcome.REJECTED);

@@ -1,17 +1,19 @@
-package io.metastore.server.auth;
+package io.metastore.internal.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPrivateCrtKey;
@@ -21,6 +23,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.bouncycastle.asn1.ASN1Encodable;
@@ -43,13 +46,13 @@ import org.bouncycastle.crypto.util.PrivateKeyFactory;
 import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
 
 /**
- * Reads keys from PEM files in every form that etcd accepts: private keys as PKCS#8, PKCS#1 or SEC 1, and public keys
+ * Reads PEM files in every form that etcd accepts: certificates, private keys as PKCS#8, PKCS#1 or SEC 1, and public keys
  * alone or in a certificate. Bouncy Castle converts between the encodings; the keys themselves are the JDK's.
  */
-public final class PemKeys {
+public final class Pem {
     private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
 
-    private PemKeys() {}
+    private Pem() {}
 
     private static final class Block {
         private final String label;
@@ -61,11 +64,12 @@ public final class PemKeys {
         }
     }
 
-    static PrivateKey privateKey(byte[] pem, JwtAlgorithm algorithm) throws GeneralSecurityException {
-        return factory(algorithm).generatePrivate(pkcs8(block(pem), algorithm.curveBits()));
+    /** {@code curveBits} selects the curve of an EC key that does not name one. */
+    public static PrivateKey privateKey(byte[] pem, KeyFactory factory, int curveBits) throws GeneralSecurityException {
+        return factory.generatePrivate(pkcs8(block(pem), curveBits));
     }
 
-    static PublicKey publicKey(byte[] pem, JwtAlgorithm algorithm) throws GeneralSecurityException {
+    public static PublicKey publicKey(byte[] pem, KeyFactory factory) throws GeneralSecurityException {
         Block block = block(pem);
         return switch (block.label) {
             case "CERTIFICATE" -> {
@@ -73,32 +77,56 @@ public final class PemKeys {
                         .generateCertificate(new ByteArrayInputStream(block.der))
                         .getPublicKey();
                 // The key factory rejects a key of the wrong type.
-                yield factory(algorithm).generatePublic(new X509EncodedKeySpec(certified.getEncoded()));
+                yield factory.generatePublic(new X509EncodedKeySpec(certified.getEncoded()));
             }
             case "RSA PUBLIC KEY" ->
-                factory(algorithm)
-                        .generatePublic(new X509EncodedKeySpec(
-                                encode(() -> new SubjectPublicKeyInfo(rsa(), block.der).getEncoded())));
-            default -> factory(algorithm).generatePublic(new X509EncodedKeySpec(block.der));
+                factory.generatePublic(
+                        new X509EncodedKeySpec(encode(() -> new SubjectPublicKeyInfo(rsa(), block.der).getEncoded())));
+            default -> factory.generatePublic(new X509EncodedKeySpec(block.der));
         };
     }
 
     /** Reads the certificates of a PEM file and skips its other blocks and text. Also accepts DER and PKCS#7. */
     public static X509Certificate[] certificates(byte[] file) throws CertificateException {
-        ByteArrayOutputStream der = new ByteArrayOutputStream();
-        BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1))
-                .results()
-                .filter(block -> block.group(1).equals("CERTIFICATE"))
-                .forEach(block -> der.writeBytes(Base64.getMimeDecoder().decode(block.group(2))));
-        X509Certificate[] certificates = CertificateFactory.getInstance("X.509")
-                .generateCertificates(new ByteArrayInputStream(der.size() == 0 ? file : der.toByteArray()))
-                .stream()
-                .map(X509Certificate.class::cast)
-                .toArray(X509Certificate[]::new);
+        X509Certificate[] certificates =
+                CertificateFactory.getInstance("X.509").generateCertificates(der(file, "CERTIFICATE")).stream()
+                        .map(X509Certificate.class::cast)
+                        .toArray(X509Certificate[]::new);
         if (certificates.length == 0) {
             throw new CertificateException("no certificate in the file");
         }
         return certificates;
+    }
+
+    /** Reads the first revocation list of a PEM or DER file. */
+    public static X509CRL revocationList(byte[] file) throws CRLException, CertificateException {
+        return (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(der(file, "X509 CRL"));
+    }
+
+    /** Returns the contents of the blocks with this label, or the whole file if there is none. */
+    private static InputStream der(byte[] file, String label) throws CertificateException {
+        ByteArrayOutputStream der = new ByteArrayOutputStream();
+        try {
+            blocks(file, label)
+                    .forEach(base64 -> der.writeBytes(Base64.getMimeDecoder().decode(base64)));
+        } catch (IllegalArgumentException malformed) {
+            throw new CertificateException("malformed PEM block: " + malformed.getMessage(), malformed);
+        }
+        return new ByteArrayInputStream(der.size() == 0 ? file : der.toByteArray());
+    }
+
+    /** Returns the base64 text of the blocks with this label. */
+    static List<String> blocks(byte[] file, String label) {
+        return BLOCK.matcher(textOf(file))
+                .results()
+                .filter(block -> block.group(1).equals(label))
+                .map(block -> block.group(2))
+                .toList();
+    }
+
+    /** Text outside the blocks may have any encoding. */
+    private static String textOf(byte[] file) {
+        return new String(file, TextFiles.charsetOf(file));
     }
 
     /**
@@ -111,7 +139,7 @@ public final class PemKeys {
         int bits = curve
                 ? ((ECPublicKey) certified).getParams().getCurve().getField().getFieldSize()
                 : 0;
-        Matcher matcher = BLOCK.matcher(new String(pem, StandardCharsets.ISO_8859_1));
+        Matcher matcher = BLOCK.matcher(textOf(pem));
         while (matcher.find()) {
             String label = matcher.group(1);
             if (!label.endsWith("PRIVATE KEY") || label.startsWith("ENCRYPTED")) {
@@ -124,7 +152,7 @@ public final class PemKeys {
             return key;
         }
         throw new InvalidKeySpecException(
-                new String(pem, StandardCharsets.ISO_8859_1).contains("ENCRYPTED")
+                textOf(pem).contains("ENCRYPTED")
                         ? "the private key is encrypted; decrypt it with openssl pkey"
                         : "no private key in the file");
     }
@@ -169,18 +197,8 @@ public final class PemKeys {
         return modulus.signum() > 0 && a.multiply(b).mod(modulus).equals(BigInteger.ONE);
     }
 
-    private static KeyFactory factory(JwtAlgorithm algorithm) throws GeneralSecurityException {
-        return KeyFactory.getInstance(
-                switch (algorithm.kind()) {
-                    case RSA -> "RSA";
-                    case EC -> "EC";
-                    case ED -> "Ed25519";
-                    case HMAC -> throw new IllegalArgumentException("a shared secret is not a PEM key");
-                });
-    }
-
     private static Block block(byte[] pem) throws InvalidKeySpecException {
-        Matcher matcher = BLOCK.matcher(new String(pem, StandardCharsets.ISO_8859_1));
+        Matcher matcher = BLOCK.matcher(textOf(pem));
         while (matcher.find()) {
             // OpenSSL writes a block that names the curve in front of an EC key.
             if (!matcher.group(1).equals("EC PARAMETERS")) {
@@ -190,7 +208,7 @@ public final class PemKeys {
         throw new InvalidKeySpecException("no PEM block");
     }
 
-    /** Converts a private key to PKCS#8. {@code curveBits} selects the curve of an EC key that does not name one. */
+    /** Converts a private key to PKCS#8. */
     private static PKCS8EncodedKeySpec pkcs8(Block block, int curveBits) throws InvalidKeySpecException {
         return new PKCS8EncodedKeySpec(encode(() -> {
             // Go ignores the label. The field after the version is the modulus in PKCS#1 and the key in SEC 1.
@@ -219,16 +237,16 @@ public final class PemKeys {
     }
 
     /** Derives the public key of a private key. */
-    static PublicKey publicOf(PrivateKey key, JwtAlgorithm algorithm) throws GeneralSecurityException {
+    public static PublicKey publicOf(PrivateKey key, KeyFactory factory) throws GeneralSecurityException {
         if (key instanceof RSAPrivateCrtKey rsa) {
-            return factory(algorithm).generatePublic(new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent()));
+            return factory.generatePublic(new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent()));
         }
         byte[] encoded = encode(() -> {
             AsymmetricKeyParameter derived = publicOf(PrivateKeyFactory.createKey(key.getEncoded()));
             return SubjectPublicKeyInfoFactory.createSubjectPublicKeyInfo(derived)
                     .getEncoded();
         });
-        return factory(algorithm).generatePublic(new X509EncodedKeySpec(encoded));
+        return factory.generatePublic(new X509EncodedKeySpec(encoded));
     }
 
     private static AsymmetricKeyParameter publicOf(AsymmetricKeyParameter key) throws IOException {

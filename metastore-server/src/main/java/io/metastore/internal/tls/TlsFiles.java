@@ -1,8 +1,10 @@
-package io.metastore.server.tls;
+package io.metastore.internal.tls;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -11,46 +13,48 @@ import org.jspecify.annotations.Nullable;
  * the timestamp.
  * <p>Reading them takes tens of microseconds; a handshake takes several hundred.
  */
-final class TlsFiles {
+public final class TlsFiles {
     /** Larger than any real certificate chain. Guards against a wrong path, such as that of a log file. */
     private static final long MAX_BYTES = 4 << 20;
 
     private final byte[] certificate;
     private final byte[] key;
-    private final byte[] trustedCa;
+    private final byte @Nullable [] trustedCa;
 
-    private TlsFiles(byte[] certificate, byte[] key, byte[] trustedCa) {
+    private TlsFiles(byte[] certificate, byte[] key, byte @Nullable [] trustedCa) {
         this.certificate = certificate;
         this.key = key;
         this.trustedCa = trustedCa;
     }
 
-    /** A file that is null counts as empty. */
-    static TlsFiles read(@Nullable Path certificate, @Nullable Path key, @Nullable Path trustedCa) throws IOException {
-        return new TlsFiles(bytesOrNone(certificate), bytesOrNone(key), bytesOrNone(trustedCa));
+    /** A file is null if it is not configured. */
+    public static TlsFiles read(@Nullable Path certificate, @Nullable Path key, @Nullable Path trustedCa)
+            throws IOException {
+        return new TlsFiles(bytesOrNone(certificate), bytesOrNone(key), trustedCa == null ? null : bytes(trustedCa));
     }
 
     private static byte[] bytesOrNone(@Nullable Path file) throws IOException {
         return file == null ? new byte[0] : bytes(file);
     }
 
-    static byte[] bytes(Path file) throws IOException {
+    public static byte[] bytes(Path file) throws IOException {
         if (Files.size(file) > MAX_BYTES) {
             throw new IOException("TLS file is too large: " + file);
         }
         return Files.readAllBytes(file);
     }
 
-    byte[] certificate() {
+    public byte[] certificate() {
         return certificate;
     }
 
-    byte[] key() {
+    public byte[] key() {
         return key;
     }
 
-    byte[] trustedCa() {
-        return trustedCa;
+    /** Returns the CAs of the file, or the default CAs if none is configured. An empty file is an error. */
+    public X509Certificate[] trustedCas() throws GeneralSecurityException {
+        return trustedCa == null ? DefaultCas.get() : Pem.certificates(trustedCa);
     }
 
     boolean sameAs(TlsFiles other) {

@@ -1,6 +1,7 @@
-package io.metastore.server.tls;
+package io.metastore.internal.tls;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Objects;
@@ -16,36 +17,42 @@ import org.slf4j.LoggerFactory;
  * certificate was replaced but not yet its key), it keeps the previous context and warns once.
  * <p>Thread-safe.
  */
-final class ReloadedContext {
+public final class ReloadedContext<T> {
     private static final Logger LOG = LoggerFactory.getLogger(ReloadedContext.class);
 
-    /** Builds the contexts from the files' contents. */
-    interface ContextFactory {
-        Contexts create(TlsFiles files) throws GeneralSecurityException, SSLException;
+    /** Builds the context from the files' contents. */
+    public interface ContextFactory<T> {
+        T create(TlsFiles files) throws GeneralSecurityException, SSLException;
     }
 
     private final @Nullable Path certificate;
     private final @Nullable Path key;
     private final @Nullable Path trustedCa;
-    private final ContextFactory factory;
-    private volatile Loaded loaded;
+    private final ContextFactory<T> factory;
+    /** A pipe, as from a shell's process substitution, can be read only once. */
+    private final boolean hasPipe;
+
+    private volatile Loaded<T> loaded;
     // The unusable files for which a warning was already logged. Guarded by this.
     private @Nullable TlsFiles refused;
     private boolean unreadable;
 
-    private record Loaded(TlsFiles files, Contexts context) {}
+    private record Loaded<T>(TlsFiles files, T context) {}
 
     /**
-     * Reads the files. A null file counts as empty.
+     * Reads the files. A file is null if it is not configured.
      *
      * @throws IOException if the files are unusable, with a message for the operator
      */
-    ReloadedContext(@Nullable CertificateFiles certificateFiles, @Nullable Path trustedCa, ContextFactory factory)
+    public ReloadedContext(
+            @Nullable Path certificate, @Nullable Path key, @Nullable Path trustedCa, ContextFactory<T> factory)
             throws IOException {
-        this.certificate = certificateFiles == null ? null : certificateFiles.certificate();
-        this.key = certificateFiles == null ? null : certificateFiles.key();
+        this.certificate = certificate;
+        this.key = key;
         this.trustedCa = trustedCa;
         this.factory = factory;
+        this.hasPipe =
+                Stream.of(certificate, key, trustedCa).anyMatch(file -> file != null && !Files.isRegularFile(file));
         TlsFiles files;
         try {
             files = TlsFiles.read(certificate, key, trustedCa);
@@ -53,7 +60,7 @@ final class ReloadedContext {
             throw new IOException("TLS files cannot be read: " + unreadable, unreadable);
         }
         try {
-            this.loaded = new Loaded(files, factory.create(files));
+            this.loaded = new Loaded<>(files, factory.create(files));
         } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {
             throw new IOException(
                     "TLS files %s cannot be used: %s".formatted(paths(), unusable.getMessage()), unusable);
@@ -67,9 +74,12 @@ final class ReloadedContext {
                 .collect(Collectors.joining(", "));
     }
 
-    /** Returns the contexts for the current files. */
-    Contexts current() {
-        Loaded now = loaded;
+    /** Returns the context for the current files. */
+    public T current() {
+        Loaded<T> now = loaded;
+        if (hasPipe) {
+            return now.context;
+        }
         try {
             TlsFiles files = TlsFiles.read(certificate, key, trustedCa);
             return files.sameAs(now.files) ? now.context : reloaded(files);
@@ -79,13 +89,13 @@ final class ReloadedContext {
         }
     }
 
-    private synchronized Contexts reloaded(TlsFiles files) {
+    private synchronized T reloaded(TlsFiles files) {
         unreadable = false;
         if (files.sameAs(loaded.files) || (refused != null && files.sameAs(refused))) {
             return loaded.context;
         }
         try {
-            loaded = new Loaded(files, factory.create(files));
+            loaded = new Loaded<>(files, factory.create(files));
             refused = null;
             LOG.info("TLS files changed: new connections use them cert-file={}", certificate);
         } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {

@@ -1,8 +1,6 @@
-package io.metastore.server.tls;
+package io.metastore.internal.tls;
 
-import io.metastore.server.auth.PemKeys;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertStore;
 import java.security.cert.CertificateException;
@@ -16,8 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.oiw.OIWObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.RSASSAPSSparams;
@@ -33,7 +29,7 @@ import org.bouncycastle.asn1.x509.PKIXNameConstraintValidator;
  * <p>Unlike the JDK's trust manager, Go ignores the key usage and Netscape type of the leaf, rejects SHA-1, and applies
  * the validity period, constraints and extended key usage of every CA, including the trusted one.
  */
-final class ChainVerifier {
+public final class ChainVerifier {
     private static final String ANY_USAGE = "2.5.29.37.0";
     private static final String SUBJECT_ALT_NAME = "2.5.29.17";
     private static final String NAME_CONSTRAINTS = "2.5.29.30";
@@ -43,7 +39,7 @@ final class ChainVerifier {
     private static final int MAX_CERTIFICATES = 10;
 
     /** The extended key usage that a chain must allow. */
-    enum Usage {
+    public enum Usage {
         SERVER("serverAuth", "1.3.6.1.5.5.7.3.1"),
         CLIENT("clientAuth", "1.3.6.1.5.5.7.3.2");
 
@@ -58,26 +54,16 @@ final class ChainVerifier {
 
     private final List<X509Certificate> trusted;
 
-    ChainVerifier(X509Certificate[] trusted) {
+    public ChainVerifier(X509Certificate[] trusted) {
         this.trusted = List.of(trusted);
-    }
-
-    /** Trusts the configured CA file, or the JVM's CAs if there is none. An empty file is an error. */
-    static ChainVerifier of(TlsConfig config, TlsFiles files) throws GeneralSecurityException {
-        if (config.trustedCa() != null) {
-            return new ChainVerifier(PemKeys.certificates(files.trustedCa()));
-        }
-        TrustManagerFactory system = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        system.init((KeyStore) null);
-        return new ChainVerifier(((X509TrustManager) system.getTrustManagers()[0]).getAcceptedIssuers());
     }
 
     X509Certificate[] trusted() {
         return trusted.toArray(X509Certificate[]::new);
     }
 
-    /** @param presented the leaf, followed by intermediate CAs in any order */
-    void verify(X509Certificate[] presented, Usage usage) throws CertificateException {
+    /** Verifies a leaf, which is followed by its intermediate CAs in any order. */
+    public void verify(X509Certificate[] presented, Usage usage) throws CertificateException {
         X509Certificate leaf = presented[0];
         if (presented.length > MAX_CERTIFICATES) {
             throw rejection(leaf, "chain has more than " + MAX_CERTIFICATES + " certificates");
@@ -158,7 +144,7 @@ final class ChainVerifier {
      * Returns the root and the presented CAs that descend from it. The path builder tries every order of certificates
      * with matching names, on the event loop, so it must not see those that any client can create.
      */
-    static List<X509Certificate> issuersUnder(X509Certificate root, X509Certificate[] presented) {
+    public static List<X509Certificate> issuersUnder(X509Certificate root, X509Certificate[] presented) {
         List<X509Certificate> issuers = new ArrayList<>(List.of(root));
         for (int i = 0; i < issuers.size(); i++) {
             for (X509Certificate candidate : presented) {
@@ -198,13 +184,13 @@ final class ChainVerifier {
             throw rejection(certificate, "has an unhandled critical extension");
         }
         try {
-            AllowedNames.alternatives(certificate, AllowedNames.IP_ADDRESS);
+            SubjectAltNames.alternatives(certificate, SubjectAltNames.IP_ADDRESS);
         } catch (IllegalArgumentException | IllegalStateException malformed) {
             throw rejection(certificate, "has a malformed subjectAltName: " + malformed.getMessage());
         }
     }
 
-    static void checkValidity(X509Certificate certificate) throws CertificateException {
+    public static void checkValidity(X509Certificate certificate) throws CertificateException {
         Instant now = Instant.now();
         Instant from = certificate.getNotBefore().toInstant();
         Instant until = certificate.getNotAfter().toInstant();

@@ -1,0 +1,71 @@
+package io.metastore.internal.tls;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+
+/** The host names and addresses for which a certificate is valid. */
+public final class SubjectAltNames {
+    public static final int DNS_NAME = 2;
+    public static final int IP_ADDRESS = 7;
+
+    private SubjectAltNames() {}
+
+    /** Whether the certificate is for this host name or address; its common name does not count (Go: VerifyHostname). */
+    public static boolean isFor(X509Certificate certificate, String name) {
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(name);
+        if (address == null) {
+            return alternatives(certificate, DNS_NAME).stream().anyMatch(pattern -> matches(pattern, name));
+        }
+        return alternatives(certificate, IP_ADDRESS).stream()
+                .map(NetUtil::createInetAddressFromIpAddressString)
+                .anyMatch(address::equals);
+    }
+
+    /**
+     * Returns the certificate's host names or addresses. The JDK's parser returns none at all if it rejects one entry
+     * that Go accepts, such as a URI without a scheme. {@link ChainVerifier} rejects a malformed extension.
+     */
+    public static List<String> alternatives(X509Certificate certificate, int kind) {
+        byte[] extension = certificate.getExtensionValue(Extension.subjectAlternativeName.getId());
+        if (extension == null) {
+            return List.of();
+        }
+        GeneralNames names =
+                GeneralNames.getInstance(ASN1OctetString.getInstance(extension).getOctets());
+        return Stream.of(names.getNames())
+                .filter(name -> name.getTagNo() == kind)
+                .map(name ->
+                        kind == IP_ADDRESS ? addressIn(name) : name.getName().toString())
+                .toList();
+    }
+
+    private static String addressIn(GeneralName name) {
+        try {
+            return InetAddress.getByAddress(
+                            ASN1OctetString.getInstance(name.getName()).getOctets())
+                    .getHostAddress();
+        } catch (UnknownHostException wrongLength) {
+            throw new IllegalArgumentException("an IP address must have 4 or 16 bytes", wrongLength);
+        }
+    }
+
+    /** A wildcard matches the whole first label. */
+    private static boolean matches(String pattern, String name) {
+        String wanted = name.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+        String certified = pattern.toLowerCase(Locale.ROOT);
+        if (!certified.startsWith("*.")) {
+            return certified.equals(wanted) || pattern.equalsIgnoreCase(name);
+        }
+        int dot = wanted.indexOf('.');
+        return dot > 0 && wanted.substring(dot).equals(certified.substring(1));
+    }
+}

@@ -1,0 +1,87 @@
+package io.metastore.internal.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.internal.remote.ClientTls;
+import io.metastore.server.tls.TestCa;
+import io.netty.handler.ssl.SslContext;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CredentialFilesTest {
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void readsFilesWithAByteOrderMarkAndCrlf(String charset) throws Exception {
+        TestCa ca = new TestCa(directory, "ca");
+        TestCa.Issued issued = ca.issue("client");
+        Path list = directory.resolve("list.crl");
+        ca.revoke(list, issued);
+        String crl = "-----BEGIN X509 CRL-----\n"
+                + Base64.getEncoder()
+                        .encodeToString(
+                                Pem.revocationList(Files.readAllBytes(list)).getEncoded())
+                + "\n-----END X509 CRL-----\n";
+
+        X509Certificate leaf = Pem.certificates(onWindows(Files.readString(issued.certificate()), charset))[0];
+
+        assertThat(leaf.getSerialNumber()).isEqualTo(issued.serial());
+        assertThat(Pem.privateKeyOf(onWindows(Files.readString(issued.key()), charset), leaf.getPublicKey()))
+                .isEqualTo(Pem.privateKeyOf(Files.readAllBytes(issued.key()), leaf.getPublicKey()));
+        assertThat(Pem.revocationList(onWindows(crl, charset)).isRevoked(leaf)).isTrue();
+        assertThat(TextFiles.password(onWindows(" p\u00e4ss \n", charset))).isEqualTo(" p\u00e4ss ");
+    }
+
+    private static byte[] onWindows(String text, String charset) throws Exception {
+        return ("\uFEFF" + text.replace("\n", "\r\n")).getBytes(charset);
+    }
+
+    @Test
+    void passwordInAnotherEncodingIsRefused() {
+        assertThatThrownBy(() -> TextFiles.password(new byte[] {'p', (byte) 0xe4, 's'}))
+                .isInstanceOf(CharacterCodingException.class);
+    }
+
+    @Test
+    void hostCasComeFromTheBundleAndAllDirectoriesDespiteBadFiles() throws Exception {
+        Path bundle = new TestCa(directory, "bundled").certificate();
+        Files.writeString(
+                bundle, "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" + Files.readString(bundle));
+        Path listed = Files.createDirectory(directory.resolve("listed"));
+        Files.createSymbolicLink(listed.resolve("hash.0"), new TestCa(directory, "linked").certificate());
+        Files.createSymbolicLink(listed.resolve("dangling"), directory.resolve("missing"));
+
+        HostCas host = new HostCas(Map.of(
+                "SSL_CERT_FILE", bundle.toString(), "SSL_CERT_DIR", directory.resolve("missing") + "::" + listed));
+
+        assertThat(host.read())
+                .map(ca -> ca.getSubjectX500Principal().getName())
+                .containsExactly("CN=bundled", "CN=linked");
+    }
+
+    @Test
+    void clientKeepsItsContextUntilARotationIsComplete() throws Exception {
+        TestCa ca = new TestCa(directory, "ca");
+        TestCa.Issued used = ca.issue("used");
+        TestCa.Issued next = ca.issue("next");
+        ClientTls tls = ClientTls.ofPem(ca.certificate(), used.certificate(), used.key());
+        SslContext first = tls.context();
+
+        Files.write(used.certificate(), Files.readAllBytes(next.certificate()));
+        assertThat(tls.context()).isSameAs(first);
+
+        Files.write(used.key(), Files.readAllBytes(next.key()));
+        assertThat(tls.context()).isNotSameAs(first);
+    }
+}

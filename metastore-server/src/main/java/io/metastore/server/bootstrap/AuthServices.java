@@ -48,7 +48,7 @@ record AuthServices(
         }
         Passwords passwords = new Passwords(
                 config.auth().bcryptCost(),
-                threads.pool("bcrypt", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), BCRYPT_QUEUE));
+                threads.pool("bcrypt", Math.max(1, MemoryBudget.of(config).cores() / 2), BCRYPT_QUEUE));
         return new AuthServices(tokens, access, passwords, audit, audit == null ? null : new Auditor(audit, access));
     }
 

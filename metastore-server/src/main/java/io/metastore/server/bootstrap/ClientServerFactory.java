@@ -34,6 +34,7 @@ import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.standby.Standby;
 import io.metastore.server.transport.FileDescriptorQuota;
+import io.metastore.server.transport.NetworkBuffers;
 import io.metastore.storage.auth.AuthListener;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.cluster.Member;
@@ -145,7 +146,7 @@ final class ClientServerFactory {
     Prepared prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry, Standby standby) {
         MemoryBudget memory = MemoryBudget.of(config);
         startAccounting(memory, expiry);
-        ExecutorService readers = threads.pool("read", memory.readThreads(), READ_QUEUE);
+        SchedulerLanes lanes = SchedulerLanes.of(memory, threads);
         ExecutorService urgentReaders = threads.pool("urgent-read", 2, READ_QUEUE);
         ExecutorService defrag = threads.pool("defrag", 1, DEFRAG_QUEUE);
         StateMachine state = replica.state();
@@ -172,7 +173,13 @@ final class ClientServerFactory {
                         replica,
                         gate,
                         standby,
-                        new Services.Pools(readers, urgentReaders, threads.admin(), defrag),
+                        new Services.Pools(
+                                lanes.shortReads(),
+                                lanes.largeReads(),
+                                lanes.longReads().newClient(),
+                                urgentReaders,
+                                threads.admin(),
+                                defrag),
                         headers,
                         background.space(),
                         background.leases(),
@@ -200,7 +207,8 @@ final class ClientServerFactory {
                 List.of(watches.definition()));
         Health health = new Health(state, raft, gate, replica.memberId(), urgentReaders);
         bindMetrics(hub, health);
-        Scrapes scrapes = new Scrapes(instrumentation.metrics(), readers);
+        Scrapes scrapes =
+                new Scrapes(instrumentation.metrics(), lanes.longReads().newClient());
         Gateway gateway =
                 new Gateway(loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), account);
         StatsEndpoint stats = new StatsEndpoint(
@@ -220,15 +228,17 @@ final class ClientServerFactory {
                     threads.pool("console", 2, CONSOLE_QUEUE),
                     config.http().consoleReadOnly()));
         }
-        GrpcServer.Front front =
-                new GrpcServer.Front(listeners.tls(), http, HttpEndpoint.ofMetrics(health, scrapes::text));
+        GrpcServer.Front front = new GrpcServer.Front(
+                listeners.tls(), lanes.handshakes(), http, HttpEndpoint.ofMetrics(health, scrapes::text));
+        int loops = config.eventLoops() > 0 ? config.eventLoops() : memory.cores();
         GrpcServer.Settings settings = new GrpcServer.Settings(
                 threads.prefix(),
                 listeners.clients().listeners(),
                 maxConnections(memory),
                 config.bounds().connectionsPerAddress(),
                 inProcessName,
-                config.eventLoops(),
+                loops,
+                NetworkBuffers.of(memory.directBytes(), loops),
                 Services.transportLimitBytes(config),
                 new Admission(account, Services.sizeLimit(config)),
                 config.maxConcurrentStreams(),

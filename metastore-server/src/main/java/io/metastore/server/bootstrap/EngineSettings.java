@@ -12,6 +12,8 @@ final class EngineSettings {
     /** A compaction's buffers are outside the cache, so only a larger budget has headroom for more of them. */
     private static final long SHARE_PER_EXTRA_JOB = 16 * MIB;
 
+    private static final long MODEST_WRITE_BUFFER_BYTES = 88 * MIB;
+
     private EngineSettings() {}
 
     /** Returns RocksDB's configuration, or throws if a flag does not fit its share. */
@@ -20,6 +22,10 @@ final class EngineSettings {
         EngineConfig defaults = EngineConfig.ofNativeBytes(shareBytes);
         StorageTuning tuning = config.storageTuning();
         long writeBuffers = defaults.writeBufferBytes();
+        if (config.storageCacheBytes() == 0) {
+            // Unlike the cache, write buffers fill up however little data there is.
+            writeBuffers = Math.min(writeBuffers, Math.max(MODEST_WRITE_BUFFER_BYTES, shareBytes / 16));
+        }
         if (tuning.writeBufferBytes() > 0) {
             writeBuffers = tuning.writeBufferBytes();
             requireMebibyte(Flag.STORAGE_WRITE_BUFFER_BYTES, writeBuffers);

@@ -1,6 +1,7 @@
 package io.metastore.server.bootstrap;
 
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
+import io.metastore.server.diagnostics.slowlog.WorkClocks;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.metrics.binder.MemberMetrics;
@@ -13,6 +14,7 @@ record Instrumentation(Metrics metrics, RequestMetrics requests, SlowApplies slo
         Metrics metrics = new Metrics();
         SlowApplies slowApplies = new SlowApplies(slowApplyThreshold);
         MemberMetrics.slowApplies(metrics, slowApplies::count);
+        threads.repeat(WorkClocks.INTERVAL, slowApplies.clocks()::sampleCollections);
         return new Instrumentation(metrics, new RequestMetrics(metrics), slowApplies);
     }
 }

@@ -3,6 +3,7 @@ package io.metastore.server.gateway;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.server.gateway.Routes.Route;
+import io.metastore.server.transport.ServingFailures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -187,6 +188,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
     /** Usually a connection reset. The codec has already reported any invalid frame to the client. */
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        ServingFailures.connectionFailed(cause);
         ctx.close();
     }
 

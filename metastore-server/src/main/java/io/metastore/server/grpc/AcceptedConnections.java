@@ -1,5 +1,6 @@
 package io.metastore.server.grpc;
 
+import io.metastore.server.transport.ServingFailures;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
@@ -22,6 +23,12 @@ final class AcceptedConnections extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext listener, Object accepted) {
         open.add((Channel) accepted);
         listener.fireChannelRead(accepted);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext listener, Throwable cause) {
+        ServingFailures.ACCEPT.report(cause);
+        listener.fireExceptionCaught(cause); // Netty pauses the listener
     }
 
     /**

@@ -12,6 +12,7 @@ import io.metastore.server.admission.StalledClients;
 import io.metastore.server.config.KeepAlive;
 import io.metastore.server.config.Listener;
 import io.metastore.server.replication.LoopContext;
+import io.metastore.server.scheduler.Handshakes;
 import io.metastore.server.tls.ServerTls;
 import io.metastore.server.transport.AddressLimit;
 import io.metastore.server.transport.ConnectionLimit;
@@ -20,6 +21,7 @@ import io.metastore.server.transport.GrpcNegotiation;
 import io.metastore.server.transport.ProtocolDetector;
 import io.metastore.server.transport.RejectedConnections;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
@@ -107,6 +109,7 @@ public final class GrpcServer implements AutoCloseable {
             int maxConnectionsPerAddress,
             String inProcessName,
             int eventLoops,
+            ByteBufAllocator buffers,
             int maxInboundMessageBytes,
             Admission admission,
             long maxConcurrentStreams,
@@ -124,6 +127,7 @@ public final class GrpcServer implements AutoCloseable {
                     maxConnectionsPerAddress,
                     inProcessName,
                     1,
+                    buffers,
                     maxInboundMessageBytes,
                     admission,
                     maxConcurrentStreams,
@@ -138,7 +142,11 @@ public final class GrpcServer implements AutoCloseable {
      * @param http the HTTP handler of client listeners
      * @param metrics the HTTP handler of metrics listeners
      */
-    public record Front(@Nullable ServerTls tls, ProtocolDetector.Http http, ProtocolDetector.Http metrics) {}
+    public record Front(
+            @Nullable ServerTls tls,
+            @Nullable Handshakes handshakes,
+            ProtocolDetector.Http http,
+            ProtocolDetector.Http metrics) {}
 
     /**
      * Binds and serves.
@@ -150,11 +158,9 @@ public final class GrpcServer implements AutoCloseable {
             Settings settings, List<ServerServiceDefinition> services, Front front, BooleanSupplier failed)
             throws IOException {
         boolean epoll = Epoll.isAvailable();
-        int threads = settings.eventLoops() > 0
-                ? settings.eventLoops()
-                : Runtime.getRuntime().availableProcessors();
+
         EventLoopGroup acceptLoop = group(1, settings.threadPrefix() + "accept", epoll);
-        EventLoopGroup loops = group(threads, settings.threadPrefix() + "grpc-io", epoll);
+        EventLoopGroup loops = group(settings.eventLoops(), settings.threadPrefix() + "grpc-io", epoll);
         for (EventExecutor loop : loops) {
             LoopContext.of((EventLoop) loop);
         }
@@ -220,6 +226,7 @@ public final class GrpcServer implements AutoCloseable {
                 .decompressorRegistry(DECOMPRESSORS)
                 .withOption(ChannelOption.SO_BACKLOG, 1024)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(256 << 10, 1 << 20))
+                .withChildOption(ChannelOption.ALLOCATOR, settings.buffers())
                 .flowControlWindow(settings.admission().streamWindowBytes())
                 .maxInboundMessageSize(settings.maxInboundMessageBytes())
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
@@ -256,7 +263,10 @@ public final class GrpcServer implements AutoCloseable {
         if (listen.traffic().hasHttp()) {
             http = listen.traffic() == Listener.Traffic.METRICS ? front.metrics() : front.http();
         }
-        return new ProtocolDetector.Offer(listen.plain(), listen.tls() ? front.tls() : null, http, rejected);
+        // Probes on a metrics port do not queue behind clients.
+        Handshakes handshakes = listen.traffic() == Listener.Traffic.METRICS ? null : front.handshakes();
+        return new ProtocolDetector.Offer(
+                listen.plain(), listen.tls() ? front.tls() : null, http, rejected, handshakes);
     }
 
     private static Channel httpPort(
@@ -265,6 +275,7 @@ public final class GrpcServer implements AutoCloseable {
                 .group(sockets.acceptLoop, sockets.loops)
                 .channelFactory(sockets.channels(socket))
                 .option(ChannelOption.SO_BACKLOG, 128)
+                .childOption(ChannelOption.ALLOCATOR, settings.buffers())
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {

@@ -51,8 +51,11 @@ import io.metastore.server.memory.RequestSizeLimit;
 import io.metastore.server.memory.ValueCopies;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.RequestMetrics;
+import io.metastore.server.replication.ClientWrites;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
+import io.metastore.server.scheduler.FairLane;
+import io.metastore.server.scheduler.ReadLane;
 import io.metastore.server.standby.SeedGuard;
 import io.metastore.server.standby.Standby;
 import io.metastore.server.standby.StandbyService;
@@ -73,12 +76,20 @@ public final class Services {
 
     /**
      * Executors for work that must not run on event loops.
-     * @param readers runs reads that may touch the disk, and helps to hash snapshots
+     * @param keys the first lane of KV reads
+     * @param largeReads runs reads whose response may have the largest size
+     * @param readers helps to hash snapshots
      * @param urgentReaders runs reads that must not queue behind large ones
      * @param admin runs long operations: hashes and snapshots
      * @param defrag runs defragmentation, so that it delays nothing else
      */
-    public record Pools(Executor readers, Executor urgentReaders, Executor admin, Executor defrag) {}
+    public record Pools(
+            ReadLane keys,
+            FairLane largeReads,
+            Executor readers,
+            Executor urgentReaders,
+            Executor admin,
+            Executor defrag) {}
 
     /**
      * The components that record calls.
@@ -144,13 +155,13 @@ public final class Services {
 
         List<ServerServiceDefinition> services = new ArrayList<>();
         others.forEach(service -> services.add(ServerInterceptors.intercept(service, counted)));
-        services.add(kvService(parts, checks).definition());
+        ClientWrites writes = new ClientWrites(parts.replica(), parts.config().requestTimeout());
+        services.add(kvService(parts, checks, writes).definition());
         List<ServerServiceDefinition> usual = new ArrayList<>();
-        for (BindableService service : List.of(
-                leaseService(parts),
-                maintenanceService(parts),
-                authService(parts),
-                new StandbyService(parts.standby()))) {
+        usual.add(ServerInterceptors.intercept(
+                leaseService(parts, writes), ClientWrites::interceptRevoke, access, checks));
+        for (BindableService service :
+                List.of(maintenanceService(parts), authService(parts), new StandbyService(parts.standby()))) {
             usual.add(ServerInterceptors.intercept(service, access, checks));
         }
         usual.add(ServerInterceptors.intercept(new HealthService(), access, checks));
@@ -180,18 +191,18 @@ public final class Services {
         return services;
     }
 
-    private static KvService kvService(Parts parts, CallChecks checks) {
+    private static KvService kvService(Parts parts, CallChecks checks, ClientWrites writes) {
         ServerConfig config = parts.config();
         StateMachine state = parts.replica().state();
         Observers observers = parts.observers();
-        Executor readers = parts.pools().readers();
+
         ResponseBudget budget = new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
         UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
         ReadGate keys = parts.gate().after(parts.standby());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
                 keys,
-                readers,
+                parts.pools().largeReads().newClient(),
                 parts.headers(),
                 parts.access(),
                 checks,
@@ -200,11 +211,12 @@ public final class Services {
                 budget,
                 observers.calls(),
                 observers.audit());
-        ReadCalls reads =
-                new ReadCalls(state.store(), keys, readers, parts.headers(), parts.access(), observers.requests());
+        ReadCalls reads = new ReadCalls(
+                state.store(), keys, parts.pools().keys(), parts.headers(), parts.access(), observers.requests());
         return new KvService(
                 state,
                 parts.replica().proposer(),
+                writes,
                 parts.gate(),
                 parts.headers(),
                 parts.space(),
@@ -218,11 +230,11 @@ public final class Services {
                 observers.traffic());
     }
 
-    private static LeaseService leaseService(Parts parts) {
+    private static LeaseService leaseService(Parts parts, ClientWrites writes) {
         StateMachine state = parts.replica().state();
 
         return new LeaseService(new LeaseService.Parts(
-                parts.replica().proposer()::submit,
+                writes::submitLeaseCommand,
                 parts.space()::check,
                 parts.leases(),
                 parts.expiry()::idsByRemaining,
@@ -231,7 +243,7 @@ public final class Services {
                 state.leases(),
                 parts.limits(),
                 state.store().config().maxReadBytes(),
-                parts.pools().readers(),
+                parts.pools().largeReads().newClient(),
                 parts.pools().urgentReaders(),
                 state.store()::currentRevision,
                 parts.headers(),

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -18,16 +19,18 @@ import org.jspecify.annotations.Nullable;
  * Closes HTTP/1.1 connections and HTTP/2 streams that are idle or whose request does not complete
  * in time. Responses have no deadline. It follows the codec and {@link OneRequestAtATime} in the
  * pipeline.
- * <p>States: READING starts when the first byte is expected, with a deadline that further bytes do
- * not extend. ANSWERING has no deadline and lasts until the client has consumed the response.
+ * <p>States: READING starts when the first byte is expected, with a deadline that only each further
+ * 64 KiB extend. ANSWERING has no deadline and lasts until the client has consumed the response.
  * READING then resumes, with a timeout as long as clients keep idle connections. A request that got
  * an early response must still complete. A malformed request is the last on its connection.
  */
 final class HttpDeadlines extends ChannelDuplexHandler {
     private static final long REQUEST_SECONDS = 30;
     private static final long IDLE_SECONDS = 300;
+    private static final long PROGRESS_BYTES = 64 << 10;
 
     private @Nullable Future<?> deadline;
+    private long bytesSinceStart;
     private boolean inRequest;
     private boolean responded;
     /** The number of responses that the client has not consumed yet. */
@@ -39,6 +42,7 @@ final class HttpDeadlines extends ChannelDuplexHandler {
     }
 
     private void start(ChannelHandlerContext context, long seconds) {
+        bytesSinceStart = 0;
         stop();
         deadline = context.executor().schedule(() -> context.close(), seconds, TimeUnit.SECONDS);
     }
@@ -56,6 +60,12 @@ final class HttpDeadlines extends ChannelDuplexHandler {
             inRequest = true;
             responded = false;
             start(context, REQUEST_SECONDS);
+        }
+        if (inRequest && deadline != null && message instanceof HttpContent chunk) {
+            bytesSinceStart += chunk.content().readableBytes();
+            if (bytesSinceStart >= PROGRESS_BYTES) {
+                start(context, REQUEST_SECONDS);
+            }
         }
         boolean malformed = false;
         if (message instanceof LastHttpContent end) {

@@ -2,6 +2,7 @@ package io.metastore.server.http;
 
 import io.metastore.server.config.HttpAccess;
 import io.metastore.server.transport.ProtocolDetector;
+import io.metastore.server.transport.ServingFailures;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -125,6 +126,7 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
                      */
                     @Override
                     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+                        ServingFailures.connectionFailed(cause);
                         context.close();
                     }
                 });

@@ -1,6 +1,7 @@
 package io.metastore.server.http;
 
 import io.metastore.server.http.Health.Check;
+import io.metastore.server.transport.ServingFailures;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -66,6 +67,12 @@ record Probe(String type, List<Check> checks, boolean whole) {
                                 failure.isEmpty()
                                         ? "[+]%s ok\n".formatted(name)
                                         : "[-]%s failed: %s\n".formatted(name, failure));
+                    }
+                    // etcd has no such check, so it is listed only if it fails.
+                    String shortage = ServingFailures.shortage();
+                    if (whole && type.equals("readyz") && !shortage.isEmpty() && !excluded.contains("resources")) {
+                        passed = false;
+                        lines.append("[-]resources failed: %s\n".formatted(shortage));
                     }
                     if (!passed) {
                         LOG.warn(

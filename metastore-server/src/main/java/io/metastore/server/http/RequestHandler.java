@@ -3,6 +3,7 @@ package io.metastore.server.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.metastore.server.metrics.Metrics;
+import io.metastore.server.transport.ServingFailures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
@@ -154,6 +155,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        ServingFailures.connectionFailed(cause);
         context.close();
     }
 

@@ -59,7 +59,16 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
                 usual.maxWholeBytes());
     }
 
-    /** Each thread holds one response. A small heap trades concurrency and cache for the size of that response. */
+    /** The cores that this budget can keep busy. Each needs threads, with their stacks, buffers and responses. */
+    public int cores() {
+        return cores(Runtime.getRuntime().availableProcessors());
+    }
+
+    int cores(int available) {
+        return (int) Math.min(available, Math.max(2, heapBytes / (32 * MIB)));
+    }
+
+    /** Concurrent reads of the largest size. A small heap trades concurrency and cache for the size of that response. */
     public int readThreads() {
         return heapBytes < SMALL_HEAP_BYTES ? 1 : 2;
     }

@@ -76,6 +76,14 @@ final class FrameWriter {
 
     /** Writes one chunk, and leaves the rest to a later task so that other connections get a turn. Event loop only. */
     void flush() {
+        try {
+            writeChunk();
+        } catch (OutOfMemoryError exhausted) {
+            channel.pipeline().fireExceptionCaught(exhausted);
+        }
+    }
+
+    private void writeChunk() {
         ByteBuf chunk;
         boolean more;
         synchronized (this) {

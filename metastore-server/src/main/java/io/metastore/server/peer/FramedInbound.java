@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grpc.Status;
 import io.metastore.api.peer.PeerFailure;
+import io.metastore.server.transport.ServingFailures;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -155,6 +156,7 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        ServingFailures.connectionFailed(cause);
         context.close(); // the dialer logs the lost connection
     }
 }

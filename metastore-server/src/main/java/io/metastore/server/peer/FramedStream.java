@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grpc.Status;
 import io.metastore.api.peer.PeerFailure;
 import io.metastore.server.transport.ConnectionErrors;
+import io.metastore.server.transport.ServingFailures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -149,6 +150,7 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        ServingFailures.connectionFailed(cause);
         fail(cause);
     }
 

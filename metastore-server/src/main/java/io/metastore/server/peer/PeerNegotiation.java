@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.metastore.server.transport.ProtocolDetector;
+import io.metastore.server.transport.ServingFailures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -91,6 +92,7 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            ServingFailures.connectionFailed(cause);
             context.close();
         }
     }

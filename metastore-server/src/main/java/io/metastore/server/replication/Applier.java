@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +61,7 @@ public final class Applier implements ReplicatedStateMachine {
     /** Start time of the current apply call; 0 while idle. */
     private volatile long workingSince;
 
+    private final AtomicLong appliedCommands = new AtomicLong();
     private volatile boolean loading;
 
     private @Nullable EntryListener entryListener;
@@ -117,6 +119,7 @@ public final class Applier implements ReplicatedStateMachine {
         long since = slow.now();
         clock = System.nanoTime();
         workingSince = clock;
+        slow.clocks().apply().start(clock);
         answerBytes = 0;
         CommittedEntry last = batch.get(batch.size() - 1);
         for (CommittedEntry entry : batch) {
@@ -124,7 +127,7 @@ public final class Applier implements ReplicatedStateMachine {
             CommandProposal proposal = ownOf(entry);
             if (proposal != null) {
                 commands = proposal.commands();
-                List<Outcome> outcomes = applyOwn(commands, entry);
+                List<Outcome> outcomes = applyOwn(proposal, entry);
                 responses
                         .computeIfAbsent(proposal.origin(), origin -> new ArrayList<>())
                         .add(() -> proposal.deliver(outcomes));
@@ -141,6 +144,7 @@ public final class Applier implements ReplicatedStateMachine {
             if (entryListener != null) {
                 entryListener.applied(entry.index(), entry.term(), entry.data());
             }
+            appliedCommands.addAndGet(commands.size());
             since = slow.executed(since, commands);
             if (entry.index() < last.index() && state.isBatchLarge()) {
                 // Commit between entries. A larger batch would be written in chunks with undo data, which is slower.
@@ -160,6 +164,7 @@ public final class Applier implements ReplicatedStateMachine {
             awaitDelivery();
         }
         workingSince = 0;
+        slow.clocks().apply().stop(System.nanoTime());
     }
 
     /**
@@ -194,6 +199,14 @@ public final class Applier implements ReplicatedStateMachine {
         return since != 0 && System.nanoTime() - since >= time.toNanos();
     }
 
+    long appliedCommands() {
+        return appliedCommands.get();
+    }
+
+    long workedNanos(long now) {
+        return slow.clocks().apply().nanos(now);
+    }
+
     private void commit(CommittedEntry last) {
         long start = System.nanoTime();
         state.commit(last.index(), last.term());
@@ -215,14 +228,17 @@ public final class Applier implements ReplicatedStateMachine {
      * A command that exceeds the quota is still applied, because the other members apply it, but its client receives
      * NO_SPACE (etcd: apply/quota.go).
      */
-    private List<Outcome> applyOwn(List<Command> commands, CommittedEntry entry) {
+    private List<Outcome> applyOwn(CommandProposal proposal, CommittedEntry entry) {
+        List<Command> commands = proposal.commands();
         List<Outcome> outcomes = new ArrayList<>(commands.size());
         for (Command command : commands) {
             state.limitResponses(Math.max(1, maxAnswerBytes - answerBytes));
             boolean fits = quota.hasSpaceFor(command);
             Outcome outcome = state.apply(command, entry.index(), entry.term());
             Outcome clientOutcome = fits || outcome instanceof Outcome.Rejected ? outcome : NO_SPACE;
+            long start = clock;
             applied(command, clientOutcome);
+            proposal.executed(outcomes.size(), clock - start);
             outcomes.add(withinBounds(clientOutcome));
         }
         return outcomes;

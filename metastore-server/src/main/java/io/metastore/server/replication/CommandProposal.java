@@ -75,6 +75,10 @@ final class CommandProposal implements Proposal {
         return startNanos;
     }
 
+    void executed(int command, long nanos) {
+        listeners.get(command).executed(nanos);
+    }
+
     boolean isSettled() {
         return settled.get();
     }

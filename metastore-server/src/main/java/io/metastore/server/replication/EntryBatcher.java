@@ -122,6 +122,11 @@ final class EntryBatcher {
             delegate.failed(cause);
         }
 
+        @Override
+        public void executed(long nanos) {
+            delegate.executed(nanos);
+        }
+
         private void completed() {
             inFlight -= entryCommands;
             flushIfLargeEnough();

@@ -140,17 +140,7 @@ public final class Proposer implements AutoCloseable {
     /** Any thread; completes on the calling event loop, or on the shared context. */
     public CompletableFuture<Outcome> submit(Command command) {
         CompletableFuture<Outcome> future = new CompletableFuture<>();
-        submit(command, new OutcomeListener() {
-            @Override
-            public void applied(Outcome outcome) {
-                future.complete(outcome);
-            }
-
-            @Override
-            public void failed(Throwable cause) {
-                future.completeExceptionally(cause);
-            }
-        });
+        submit(command, OutcomeListener.completing(future));
         return future;
     }
 

@@ -13,6 +13,7 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.ImmediateExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -96,16 +97,21 @@ public final class ServerTls {
      * @param hello the bytes received so far, which begin the ClientHello; they are not consumed
      */
     public SslHandler newHandler(Channel channel, ByteBuf hello) {
+        return newHandler(channel, hello, ImmediateExecutor.INSTANCE);
+    }
+
+    /** Like {@link #newHandler(Channel, ByteBuf)}, with an executor for the costly steps of the handshake. */
+    public SslHandler newHandler(Channel channel, ByteBuf hello, Executor tasks) {
         Contexts current = context.current();
         if (!config.requiresClientCertificate()) {
-            return newHandler(current.preferred(), channel);
+            return newHandler(current.preferred(), channel, tasks);
         }
         if (!isGrpcClient(hello)) {
             // The fallback needs a second connection. gRPC clients and peers reconnect; curl and browsers do not.
-            return newHandler(current.jdk(), channel);
+            return newHandler(current.jdk(), channel, tasks);
         }
         String host = channel.remoteAddress() instanceof InetSocketAddress address ? address.getHostString() : "";
-        return fallback.newHandler(current, host, chosen -> newHandler(chosen, channel));
+        return fallback.newHandler(current, host, chosen -> newHandler(chosen, channel, tasks));
     }
 
     /** Searches for ALPN names instead of parsing the message, because a wrong result only selects the other provider. */
@@ -114,8 +120,8 @@ public final class ServerTls {
         return bytes.contains("\2h2") && !bytes.contains("http/1.1");
     }
 
-    private static SslHandler newHandler(SslContext current, Channel channel) {
-        SslHandler handler = current.newHandler(channel.alloc());
+    private static SslHandler newHandler(SslContext current, Channel channel, Executor tasks) {
+        SslHandler handler = current.newHandler(channel.alloc(), tasks);
         if (current instanceof JdkSslContext) {
             // Unlike Go and BoringSSL, the JDK lets TLS 1.2 clients renegotiate. That fails without cipher suites.
             handler.handshakeFuture().addListener(done -> {

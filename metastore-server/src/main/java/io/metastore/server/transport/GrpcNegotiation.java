@@ -6,6 +6,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.metastore.server.admission.HttpAdmission;
 import io.metastore.server.audit.Origin;
+import io.metastore.server.scheduler.ClientConnection;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -66,6 +67,7 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
                 .set(Origin.OF_CONNECTION, Origin.ofConnection(channel.remoteAddress(), commonName))
+                .set(ClientConnection.KEY, new ClientConnection(channel.eventLoop()))
                 .set(ConnectionBuffers.OF_CONNECTION, ConnectionBuffers.install(channel));
         if (session != null) {
             attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session);

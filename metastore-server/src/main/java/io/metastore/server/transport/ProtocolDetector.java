@@ -1,5 +1,6 @@
 package io.metastore.server.transport;
 
+import io.metastore.server.scheduler.Handshakes;
 import io.metastore.server.tls.ServerTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Routes a connection by its first bytes. After an optional TLS handshake, HTTP/1.1 goes to the HTTP
  * endpoints, and HTTP/2 to gRPC and its {@link StreamRouter} (etcd: server/embed/serve.go).
- * <p>A connection starts FRESH. With TLS it passes SECURING (handshake), CHECKING (name lookups)
+ * <p>A connection starts FRESH. With TLS it passes QUEUED, SECURING (handshake), CHECKING (name lookups)
  * and SECURED. At DECIDED this handler is removed. A protocol that the socket does not serve is
  * REFUSED: the connection is closed and further input ignored.
  * <p>FRESH, CHECKING and SECURED have a timeout, and SECURING has the handshake timeout.
@@ -35,6 +36,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     private enum State {
         FRESH,
+        QUEUED,
         SECURING,
         CHECKING,
         SECURED,
@@ -56,12 +58,18 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
      * @param tls null if TLS is disabled
      * @param http null if only gRPC is served
      * @param rejected logs connections that are rejected during detection
+     * @param handshakes null to run each handshake at once, on the event loop
      */
     public record Offer(
             boolean plain,
             @Nullable ServerTls tls,
             @Nullable Http http,
-            RejectedConnections rejected) {}
+            RejectedConnections rejected,
+            @Nullable Handshakes handshakes) {
+        public Offer(boolean plain, @Nullable ServerTls tls, @Nullable Http http, RejectedConnections rejected) {
+            this(plain, tls, http, rejected, null);
+        }
+    }
 
     /**
      * Takes over an HTTP connection by appending handlers to its pipeline.
@@ -127,7 +135,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         if (!received.isReadable()) {
             return;
         }
-        if (state == State.CHECKING) {
+        if (state == State.QUEUED || state == State.CHECKING) {
             return;
         }
         if (state == State.FRESH && received.getByte(received.readerIndex()) == TLS_HANDSHAKE_RECORD) {
@@ -145,9 +153,33 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             reject(context, "TLS is not served here");
             return;
         }
-        state = State.SECURING;
         stopDeadline();
-        SslHandler handler = tls.newHandler(context.channel(), received);
+        Handshakes handshakes = offer.handshakes();
+        if (handshakes == null) {
+            handshake(context, tls.newHandler(context.channel(), received));
+            return;
+        }
+        state = State.QUEUED;
+        context.channel().config().setAutoRead(false);
+        handshakes.admit(context.channel(), () -> {
+            if (context.isRemoved()) {
+                return context.newSucceededFuture();
+            }
+            try {
+                SslHandler handler = tls.newHandler(context.channel(), received, handshakes.verifiers());
+                context.channel().config().setAutoRead(true);
+                handshake(context, handler);
+                context.pipeline().fireChannelReadComplete(); // flushes the response
+                return handler.handshakeFuture();
+            } catch (RuntimeException failure) {
+                ServingFailures.connectionFailed(failure);
+                return context.close();
+            }
+        });
+    }
+
+    private void handshake(ChannelHandlerContext context, SslHandler handler) {
+        state = State.SECURING;
         context.pipeline().addBefore(context.name(), "tls", handler);
         ByteBuf handshake = received;
         received = Unpooled.EMPTY_BUFFER;
@@ -269,6 +301,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        ServingFailures.connectionFailed(cause);
         context.close(); // a failed handshake was already logged from its event
     }
 

@@ -124,6 +124,9 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
         } catch (RuntimeException | OutOfMemoryError failure) { // including when direct memory is
             // exhausted
             ReferenceCountUtil.safeRelease(joined);
+            if (failure instanceof RuntimeException) { // the allocator reports exhaustion
+                ServingFailures.INTERNAL.report(failure);
+            }
             cutOff(context, failure);
             return;
         }

@@ -22,7 +22,8 @@ class EngineSettingsTest {
     @Test
     void defaultsScaleWithTheEngineMemoryBudget() throws Exception {
         assertThat(settings(Map.of(), MIB)).isEqualTo(EngineConfig.ofNativeBytes(MIB));
-        assertThat(settings(Map.of(), 256 * MIB)).isEqualTo(EngineConfig.DEFAULT);
+        assertThat(settings(Map.of(), 256 * MIB).writeBufferBytes()).isEqualTo(88 * MIB);
+        assertThat(settings(Map.of(), 6000 * MIB).writeBufferBytes()).isEqualTo(256 * MIB);
         assertThatThrownBy(() -> settings(Map.of(), 64))
                 .hasMessage("--storage-cache-bytes: 64 is below the minimum of 1048576");
     }

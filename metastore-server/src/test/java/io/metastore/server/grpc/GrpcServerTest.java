@@ -11,6 +11,7 @@ import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.RequestSizeLimit;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.transport.ProtocolDetector;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelOption;
@@ -65,12 +66,14 @@ class GrpcServerTest {
                 10,
                 "test",
                 1,
+                ByteBufAllocator.DEFAULT,
                 1 << 20,
                 new Admission(new MemoryAccount(64 << 20), new RequestSizeLimit(1 << 20, 1 << 20)),
                 100,
                 new KeepAlive(Duration.ZERO, Duration.ZERO, Duration.ZERO),
                 false);
-        GrpcServer server = GrpcServer.start(settings, List.of(), new GrpcServer.Front(null, http, http), () -> false);
+        GrpcServer server =
+                GrpcServer.start(settings, List.of(), new GrpcServer.Front(null, null, http, http), () -> false);
         try (Socket client = new Socket(address.getAddress(), address.getPort())) {
             client.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(US_ASCII));
 

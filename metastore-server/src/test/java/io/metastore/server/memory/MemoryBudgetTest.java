@@ -98,4 +98,12 @@ class MemoryBudgetTest {
             channel.shutdownNow();
         }
     }
+
+    @Test
+    void threadsFollowBothCoresAndMemory() {
+        assertThat(new MemoryBudget(90L << 20, 0, 0).cores(128)).isEqualTo(2);
+        assertThat(new MemoryBudget(512L << 20, 0, 0).cores(64)).isEqualTo(16);
+        assertThat(new MemoryBudget(8L << 30, 0, 0).cores(64)).isEqualTo(64);
+        assertThat(new MemoryBudget(8L << 30, 0, 0).cores(1)).isEqualTo(1);
+    }
 }

@@ -12,11 +12,31 @@ final class PublishedReads implements ReadView {
     private final PublishedView view;
     private final ResponseHeap heap;
     private long responseBytes;
+    private long workBytes;
+    private ReadLimit limit = ReadLimit.NONE;
 
     PublishedReads(ReadTxn txn, ResponseHeap heap) {
         this.heap = heap;
         this.txn = txn;
         this.view = new PublishedView(txn, txn.revision());
+    }
+
+    PublishedReads within(ReadLimit lower) {
+        limit = lower;
+        txn.onWork(bytes -> {
+            workBytes += bytes;
+            if (workBytes > lower.workBytes()) {
+                throw new ReadLimit.Exceeded();
+            }
+        });
+        return this;
+    }
+
+    private void holds(long bytes) {
+        if (bytes > limit.heapBytes()) {
+            throw new ReadLimit.Exceeded();
+        }
+        heap.readerHolds(bytes);
     }
 
     @Override
@@ -53,7 +73,7 @@ final class PublishedReads implements ReadView {
         PublishedView source = query.revision() <= 0 ? view : PublishedView.at(txn, query.revision());
         RangeReader reader =
                 new RangeReader(query, source, responseBytes, txn.config().maxReadBytes());
-        RangeResult result = reader.reportingTo(heap::readerHolds).read(txn.revision());
+        RangeResult result = reader.reportingTo(this::holds).read(txn.revision());
         responseBytes = reader.bytes();
         return result;
     }

@@ -7,6 +7,7 @@ import io.metastore.api.rpc.ResponseOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangeQuery;
+import io.metastore.storage.mvcc.ReadLimit;
 import io.metastore.storage.mvcc.ReadView;
 
 /**
@@ -23,8 +24,13 @@ public final class ReadOnlyTxn {
      * @throws io.metastore.api.EtcdException COMPACTED or FUTURE_REVISION
      */
     public static Outcome.Applied evaluate(TxnRequest txn, MvccStore store) {
+        return evaluate(txn, store, ReadLimit.NONE);
+    }
+
+    /** Like {@link #evaluate(TxnRequest, MvccStore)}, within a limit. */
+    public static Outcome.Applied evaluate(TxnRequest txn, MvccStore store, ReadLimit limit) {
         assert TxnKind.isReadOnly(txn) : "write operation in a read-only transaction";
-        return store.read(view -> evaluate(txn, view, store.compactedRevision()));
+        return limit.read(store, view -> evaluate(txn, view, store.compactedRevision()));
     }
 
     private static Outcome.Applied evaluate(TxnRequest txn, ReadView view, long compactedRevision) {

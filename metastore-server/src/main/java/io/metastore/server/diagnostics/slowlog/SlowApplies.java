@@ -24,6 +24,7 @@ public final class SlowApplies {
 
     private final Duration threshold;
     private final long thresholdNanos;
+    private final WorkClocks clocks = new WorkClocks();
     private final SlowLog log = new SlowLog();
     private final LongAdder slow = new LongAdder();
 
@@ -72,6 +73,10 @@ public final class SlowApplies {
      */
     void read(long nanos, String prefix, Object request, long responseBytes) {
         logSlowApply(nanos, prefix, RequestText.of(request), "size:" + responseBytes);
+    }
+
+    public WorkClocks clocks() {
+        return clocks;
     }
 
     boolean isSlow(long nanos) {

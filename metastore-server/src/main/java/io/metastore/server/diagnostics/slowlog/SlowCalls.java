@@ -40,11 +40,9 @@ public final class SlowCalls {
         this.applies = applies;
     }
 
-    /**
-     * Returns the timestamp to record when a request arrives.
-     */
-    public long now() {
-        return System.nanoTime();
+    /** Starts timing a request that has just arrived. */
+    public CallTimes start() {
+        return new CallTimes(applies.clocks(), System.nanoTime());
     }
 
     /**
@@ -70,19 +68,20 @@ public final class SlowCalls {
      * Records a call that has completed or failed.
      * @param responseBytes negative if there is no response
      */
-    public void ended(long since, Call call, long responseBytes) {
-        ended(since, call, responseBytes, number -> 0);
+    public void ended(CallTimes timer, Call call, long responseBytes) {
+        ended(timer, call, responseBytes, number -> 0);
     }
 
     /** Records a call with a response, whose integer fields are read by number only if the call is logged. */
-    public void ended(long since, Call call, long responseBytes, IntToLongFunction responseFields) {
-        long took = System.nanoTime() - since;
+    public void ended(CallTimes timer, Call call, long responseBytes, IntToLongFunction responseFields) {
+        long took = System.nanoTime() - timer.startNanos();
         if (took > minThresholdNanos) {
-            logSlowCall(took, call, responseBytes, responseFields);
+            logSlowCall(timer, took, call, responseBytes, responseFields);
         }
     }
 
-    private void logSlowCall(long nanos, Call call, long responseBytes, IntToLongFunction responseFields) {
+    private void logSlowCall(
+            CallTimes timer, long nanos, Call call, long responseBytes, IntToLongFunction responseFields) {
         Object request = call.request();
         if (applies.isSlow(nanos)) {
             if (request instanceof RangeRequest) {
@@ -102,6 +101,10 @@ public final class SlowCalls {
             fields.put("response count", responseCount(request, responseFields));
             fields.put("response size", responseBytes);
             fields.put("request content", RequestText.of(request));
+            // Other calls also wait for locks, password hashes or maintenance.
+            if (request != null || call.method().startsWith("etcdserverpb.Lease/")) {
+                timer.split(timer.startNanos() + nanos).forEach((part, time) -> fields.put(part, SlowLog.text(time)));
+            }
             log.warn(LOG, "request stats", fields);
         }
     }

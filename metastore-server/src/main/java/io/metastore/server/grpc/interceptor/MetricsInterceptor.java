@@ -10,6 +10,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.metastore.server.diagnostics.slowlog.CallTimes;
 import io.metastore.server.diagnostics.slowlog.SlowCalls;
 import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.Request;
@@ -77,7 +78,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             implements SlowCalls.Call {
         private final CallCounters calls;
         private final SlowCalls slow;
-        private final long since;
+        private final CallTimes timer;
         private final long start;
         private volatile boolean closed;
 
@@ -85,7 +86,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             super(call);
             this.calls = calls;
             this.slow = slow;
-            this.since = slow.now();
+            this.timer = slow.start();
             this.start = calls.started();
         }
 
@@ -105,7 +106,7 @@ public final class MetricsInterceptor implements ServerInterceptor {
             calls.handled(status.getCode().value(), start);
             super.close(status, trailers);
             if (getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
-                slow.ended(since, this, -1);
+                slow.ended(timer, this, -1);
             }
         }
 

@@ -22,6 +22,7 @@ import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.ValueCopies;
+import io.metastore.server.replication.ClientWrites;
 import io.metastore.server.replication.OutcomeListener;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.ReadGate;
@@ -56,6 +57,7 @@ public final class KvService {
     private final ValueCopies copies;
     private final AlarmStore alarms;
     private final Proposer proposer;
+    private final ClientWrites writes;
     private final ReadGate gate;
     private final ResponseHeaders headers;
     private final SpaceAlarm space;
@@ -69,6 +71,7 @@ public final class KvService {
     public KvService(
             StateMachine state,
             Proposer proposer,
+            ClientWrites writes,
             ReadGate gate,
             ResponseHeaders headers,
             SpaceAlarm space,
@@ -85,6 +88,7 @@ public final class KvService {
         this.limits = limits;
         this.copies = copies;
         this.proposer = proposer;
+        this.writes = writes;
         this.gate = gate;
         this.headers = headers;
         this.space = space;
@@ -175,11 +179,14 @@ public final class KvService {
     }
 
     private void proposeNow(Command command, double deletion, Replying replying) {
-        if (deletion > SMALL_DELETION) {
-            proposer.submitAlone(command, replying);
-        } else {
-            proposer.submit(command, replying);
-        }
+        writes.schedule(replying.answer.call(), command, replying, listener -> {
+            replying.answer.timer().proposed(System.nanoTime());
+            if (deletion > SMALL_DELETION) {
+                proposer.submitAlone(command, listener);
+            } else {
+                proposer.submit(command, listener);
+            }
+        });
     }
 
     /**

@@ -9,11 +9,13 @@ import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.replication.ReadGate;
+import io.metastore.server.scheduler.ReadLane;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.mvcc.RangeResult;
+import io.metastore.storage.mvcc.ReadLimit;
 import io.metastore.storage.state.CommandAccess;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.ReadOnlyTxn;
@@ -21,20 +23,19 @@ import io.metastore.storage.state.TxnKind;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serves KV reads. Linearizable reads first pass the read gate. A read runs on the event loop if
- * its data is in memory, otherwise on the read pool. One object per call holds its state and
+ * its data is in memory, otherwise in a {@link ReadLane}. One object per call holds its state and
  * timing.
  */
 public final class ReadCalls {
     private final MvccStore store;
     private final ReadGate gate;
-    private final Executor readers;
+    private final ReadLane readers;
     private final ResponseHeaders headers;
     private final Access access;
     private final RequestMetrics metrics;
@@ -45,7 +46,7 @@ public final class ReadCalls {
     public ReadCalls(
             MvccStore store,
             ReadGate gate,
-            Executor readers,
+            ReadLane readers,
             ResponseHeaders headers,
             Access access,
             RequestMetrics metrics) {
@@ -88,7 +89,7 @@ public final class ReadCalls {
     /**
      * One call. Runs after the read gate opens, or receives the gate's failure.
      */
-    private abstract class Read implements Runnable, Consumer<Throwable> {
+    private abstract class Read implements Runnable, Consumer<Throwable>, ReadLane.Read {
         final Answer answer;
         /**
          * Whether the read had to wait at the gate.
@@ -96,16 +97,20 @@ public final class ReadCalls {
         boolean waits;
 
         private boolean finished;
+        private ReadLane lane = readers;
+        private long queuedNanos;
+
+        /** Null if auth is disabled. */
+        private @Nullable Caller caller;
 
         Read(Answer answer) {
             this.answer = answer;
         }
 
-        /**
-         * Performs the read after the gate has opened.
-         * @param caller null if auth is disabled
-         */
-        abstract void read(@Nullable Caller caller);
+        /** Returns null if the read could block or take long. */
+        abstract @Nullable EncodedResponse readIfHot(boolean authenticated);
+
+        abstract EncodedResponse read(ReadLimit limit);
 
         abstract @Nullable EtcdError refusal(CommandAccess permit);
 
@@ -115,15 +120,53 @@ public final class ReadCalls {
         public void run() {
             try {
                 AuthState auth = access.state();
-                Caller caller = null;
+                caller = null;
                 if (auth.enabled()) {
                     caller = answer.caller(access, auth);
                     Access.require(refusal(accessOf(auth, caller)));
                 }
-                read(caller);
+                EncodedResponse hot = readIfHot(caller != null);
+                if (hot != null) {
+                    reply(hot);
+                } else {
+                    queuedNanos = System.nanoTime();
+                    lane.submit(answer.client(), this);
+                }
             } catch (RuntimeException failure) {
                 accept(failure);
             }
+        }
+
+        @Override
+        public void runIn(ReadLane current) {
+            if (answer.call().isCancelled()) {
+                end(false);
+                return;
+            }
+            lane = current;
+            try {
+                reply(timedRead());
+            } catch (ReadLimit.Exceeded costly) {
+                throw costly;
+            } catch (RuntimeException failure) {
+                accept(failure);
+            }
+        }
+
+        private EncodedResponse timedRead() {
+            long start = System.nanoTime();
+            answer.timer().queued(start - queuedNanos);
+            try {
+                return read(lane.limit());
+            } finally {
+                queuedNanos = System.nanoTime();
+                answer.timer().read(queuedNanos - start);
+            }
+        }
+
+        @Override
+        public void rejected(RejectedExecutionException cause) {
+            accept(cause);
         }
 
         @Override
@@ -133,15 +176,21 @@ public final class ReadCalls {
             answer.fail(isFull ? EtcdError.TOO_MANY_REQUESTS.exception() : failure);
         }
 
-        void reply(EncodedResponse reply, @Nullable Caller caller) {
+        private void reply(EncodedResponse reply) {
             access.requireUnchangedSince(caller);
             CompletableFuture<Void> turn = answer.reserve(reply.size());
             if (turn != null) {
                 // A waiting call holds no data. Reading again later is still linearizable.
-                var unused = turn.thenRunAsync(this, readers).exceptionally(failure -> {
-                    accept(Objects.requireNonNullElse(failure.getCause(), failure));
-                    return null;
-                });
+                long since = System.nanoTime();
+                Runnable again = () -> {
+                    answer.timer().queued(System.nanoTime() - since);
+                    run();
+                };
+                var unused = turn.thenRunAsync(again, task -> readers.threads().execute(answer.client(), task))
+                        .exceptionally(failure -> {
+                            accept(Objects.requireNonNullElse(failure.getCause(), failure));
+                            return null;
+                        });
                 return;
             }
             end(true);
@@ -174,26 +223,22 @@ public final class ReadCalls {
         }
 
         @Override
-        void read(@Nullable Caller caller) {
+        @Nullable
+        EncodedResponse readIfHot(boolean authenticated) {
             // A read that neither waited nor authenticated can reuse its start time.
-            readNanos = waits || caller != null ? System.nanoTime() : startNanos;
+            readNanos = waits || authenticated ? System.nanoTime() : startNanos;
             isReading = true;
             RangeResult hot = store.rangeIfHot(query);
-            if (hot != null) {
-                reply(hot, caller);
-                return;
-            }
-            readers.execute(() -> {
-                try {
-                    reply(store.range(query), caller);
-                } catch (RuntimeException failure) {
-                    accept(failure);
-                }
-            });
+            return hot == null ? null : encode(hot);
         }
 
-        private void reply(RangeResult result, @Nullable Caller caller) {
-            reply(EncodedResponse.at(result.revision(), headers, result.body()), caller);
+        @Override
+        EncodedResponse read(ReadLimit limit) {
+            return encode(limit.range(store, query));
+        }
+
+        private EncodedResponse encode(RangeResult result) {
+            return EncodedResponse.at(result.revision(), headers, result.body());
         }
 
         @Override
@@ -230,15 +275,15 @@ public final class ReadCalls {
         }
 
         @Override
-        void read(@Nullable Caller caller) {
-            readers.execute(() -> {
-                try {
-                    Outcome.Applied outcome = ReadOnlyTxn.evaluate(request, store);
-                    reply(EncodedResponse.at(outcome.revision(), headers, outcome.body()), caller);
-                } catch (RuntimeException failure) {
-                    accept(failure);
-                }
-            });
+        @Nullable
+        EncodedResponse readIfHot(boolean authenticated) {
+            return null;
+        }
+
+        @Override
+        EncodedResponse read(ReadLimit limit) {
+            Outcome.Applied outcome = ReadOnlyTxn.evaluate(request, store, limit);
+            return EncodedResponse.at(outcome.revision(), headers, outcome.body());
         }
 
         @Override

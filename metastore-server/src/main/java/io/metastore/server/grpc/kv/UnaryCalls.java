@@ -11,6 +11,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.metastore.server.audit.AuditRecord;
 import io.metastore.server.audit.Origin;
+import io.metastore.server.diagnostics.slowlog.CallTimes;
 import io.metastore.server.diagnostics.slowlog.SlowCalls;
 import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.auth.Credentials;
@@ -24,6 +25,7 @@ import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseBudget;
 import io.metastore.server.metrics.CallCounters;
 import io.metastore.server.metrics.CallMetrics;
+import io.metastore.server.scheduler.ClientConnection;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
@@ -69,7 +71,7 @@ public final class UnaryCalls {
         private final Request<?> request;
         private final UnaryCalls shared;
         private final CallCounters counters;
-        private final long since;
+        private final CallTimes timer;
         private final @Nullable AuditRecord record;
         private final long start;
         private volatile boolean closed;
@@ -92,11 +94,25 @@ public final class UnaryCalls {
             this.headers = headers;
             this.request = request;
             this.shared = shared;
-            this.since = shared.slow.now();
+            this.timer = shared.slow.start();
         }
 
         long receivedNanos() {
-            return since;
+            return timer.startNanos();
+        }
+
+        CallTimes timer() {
+            return timer;
+        }
+
+        ServerCall<?, ?> call() {
+            return call;
+        }
+
+        /** The unit of fairness: the connection, which for a gateway call is named by a header. */
+        Object client() {
+            ClientConnection connection = call.getAttributes().get(ClientConnection.KEY);
+            return connection != null ? connection : origin().remote();
         }
 
         Credentials credentials() {
@@ -140,7 +156,7 @@ public final class UnaryCalls {
             if (sent) {
                 call.close(Status.OK, new Metadata());
             }
-            shared.slow.ended(since, this, reply.size(), reply::integerField);
+            shared.slow.ended(timer, this, reply.size(), reply::integerField);
             if (record != null) {
                 record.revision(reply.revision()).end(result);
             }
@@ -220,7 +236,7 @@ public final class UnaryCalls {
                 closed = true;
                 counters.handled(status.getCode().value(), start);
                 call.close(status, new Metadata());
-                shared.slow.ended(since, this, -1);
+                shared.slow.ended(timer, this, -1);
                 auditEnd(shared.audit, record, credentials(), status);
             }
         }

@@ -9,9 +9,12 @@ import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.raft.RaftException;
+import io.metastore.server.transport.ServingFailures;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 
 /** The one place where a failure becomes a gRPC status. */
 public final class GrpcErrors {
@@ -41,6 +44,9 @@ public final class GrpcErrors {
         }
         if (cause instanceof StatusException status) {
             return status.getStatus();
+        }
+        if (!(cause instanceof CancellationException || cause instanceof RejectedExecutionException)) {
+            ServingFailures.INTERNAL.report(cause);
         }
         return Status.INTERNAL.withDescription("metastore: " + cause).withCause(cause);
     }

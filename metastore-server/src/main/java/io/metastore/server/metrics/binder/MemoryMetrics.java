@@ -3,6 +3,7 @@ package io.metastore.server.metrics.binder;
 import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.metrics.Metrics;
+import io.metastore.server.transport.ServingFailures;
 
 /** Exports metrics for the memory that clients make this member hold. */
 public final class MemoryMetrics {
@@ -11,6 +12,14 @@ public final class MemoryMetrics {
     public static void bind(Metrics metrics, MemoryAccount account) {
         metrics.gauge(
                 "metastore_client_memory_capacity_bytes", "Memory that all client uses share.", account::capacity);
+        for (ServingFailures failures : ServingFailures.ALL) {
+            metrics.counter(
+                    "metastore_serving_failures_total",
+                    "Calls and connections that this process failed through no fault of their client.",
+                    failures::count,
+                    "cause",
+                    failures.cause());
+        }
         for (MemoryUse use : MemoryUse.values()) {
             MemoryAccount.Share share = account.share(use);
             String[] labels = {"use", share.name()};

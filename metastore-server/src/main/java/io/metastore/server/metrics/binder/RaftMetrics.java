@@ -2,6 +2,7 @@ package io.metastore.server.metrics.binder;
 
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftObserver;
+import io.metastore.server.diagnostics.slowlog.WorkClocks;
 import io.metastore.server.metrics.Buckets;
 import io.metastore.server.metrics.Histogram;
 import io.metastore.server.metrics.Histograms;
@@ -26,7 +27,14 @@ public final class RaftMetrics implements RaftObserver {
     private final Transfers sent;
     private final Transfers received;
 
+    private final WorkClocks.Clock fsync;
+
     public RaftMetrics(Metrics metrics) {
+        this(metrics, new WorkClocks());
+    }
+
+    public RaftMetrics(Metrics metrics, WorkClocks clocks) {
+        fsync = clocks.fsync();
         Buckets buckets = Buckets.seconds(0.001, 14);
         writes = metrics.histogram(
                 "etcd_disk_wal_write_duration_seconds", "The latency distributions of write called by WAL.", buckets);
@@ -79,10 +87,12 @@ public final class RaftMetrics implements RaftObserver {
     public void written(long bytes, long nanos) {
         writtenBytes.add(bytes);
         writes.accept(nanos);
+        fsync.start(System.nanoTime());
     }
 
     @Override
     public void synced(long nanos) {
+        fsync.stop(System.nanoTime());
         syncs.accept(nanos);
     }
 

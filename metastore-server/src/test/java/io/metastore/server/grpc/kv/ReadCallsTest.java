@@ -36,10 +36,13 @@ import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.replication.ReadGate;
+import io.metastore.server.scheduler.FairLane;
+import io.metastore.server.scheduler.ReadLane;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.mvcc.ReadLimit;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
@@ -69,7 +72,7 @@ class ReadCallsTest {
     private final ReadCalls reads = new ReadCalls(
             state.store(),
             new ReadGate(null),
-            task -> readers.add(task),
+            new ReadLane(new FairLane(task -> readers.add(task), 8, 8, () -> 0), ReadLimit.NONE, null),
             new ResponseHeaders(11, 22, () -> 1),
             new Access(state.auth(), new NoTokens(), connection -> "root"),
             new RequestMetrics(new Metrics()));

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * afterwards that no compaction has passed the revision.
  */
 public final class PublishedView implements HeadSource {
+    /** Visiting a key costs about as much as loading this many bytes. */
+    private static final int KEY_BYTES = 512;
+
     private final ReadTxn txn;
 
     private final long revision;
@@ -40,6 +43,7 @@ public final class PublishedView implements HeadSource {
             return HeadSource.super.head(key);
         }
         KeyVersion head = resolve(txn.keys().newest(key));
+        txn.charge(head == null ? 0 : head.keyValueLength());
         return head == null ? null : head.full();
     }
 
@@ -66,6 +70,7 @@ public final class PublishedView implements HeadSource {
         return () -> {
             for (KeyVersion newest = cursor.next(); newest != null; newest = cursor.next()) {
                 txn.checkSettled();
+                txn.charge(KEY_BYTES);
                 KeyVersion head = resolve(newest);
                 if (head != null) {
                     return head;
@@ -91,6 +96,7 @@ public final class PublishedView implements HeadSource {
     @Override
     public void fill(List<KeyVersion> heads) {
         txn.checkSettled();
+        heads.forEach(head -> txn.charge(head.keyValueLength()));
         txn.values().fill(heads, true);
     }
 
@@ -99,6 +105,7 @@ public final class PublishedView implements HeadSource {
         IndexCursor cursor = new IndexCursor(txn, range, false, revision, true);
         while (cursor.nextPage()) {
             txn.checkSettled();
+            txn.charge((long) KEY_BYTES * cursor.page().size());
             if (cursor.pageChanged()) {
                 for (KeyVersion newest : cursor.page()) {
                     count += txn.versions().isAliveAt(newest, revision) ? 1 : 0;

@@ -12,6 +12,7 @@ import io.metastore.storage.mvcc.internal.count.KeyCounts;
 import io.metastore.storage.mvcc.internal.index.KeyIndex;
 import io.metastore.storage.mvcc.internal.index.VersionIndex;
 import io.metastore.storage.mvcc.internal.record.History;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,7 @@ public final class ReadTxn {
     private final KeyCounts counts;
     private final ReadCaches caches;
     private long oldestNeeded;
+    private LongConsumer work = bytes -> {};
 
     private ReadTxn(StoreState state, int epoch) {
         this.state = state;
@@ -121,6 +123,15 @@ public final class ReadTxn {
     /** Aborts a long read that a pending restore would have to wait for. */
     public void checkSettled() {
         state.checkSettled();
+    }
+
+    /** Sets a listener for the cost of the reads, in bytes. It may abort them by throwing. */
+    public void onWork(LongConsumer listener) {
+        work = listener;
+    }
+
+    void charge(long bytes) {
+        work.accept(bytes);
     }
 
     /** Copies the counts of a range, at this transaction's revision or a later one. */

@@ -1,0 +1,153 @@
+package io.metastore.server.replication;
+
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.server.scheduler.ClientConnection;
+import io.metastore.server.scheduler.WriteCost;
+import io.metastore.server.scheduler.WriteWindow;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.Outcome;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Proposes the writes of each network connection through its {@link WriteWindow}. The member's own commands, lease grants
+ * and calls in process bypass it.
+ */
+public final class ClientWrites implements WriteWindow.Pipeline {
+    private static final Context.Key<ServerCall<?, ?>> REVOKE = Context.key("metastore-revoke");
+
+    private final Replica replica;
+    private final long maxWaitNanos;
+
+    public ClientWrites(Replica replica, Duration requestTimeout) {
+        this.replica = replica;
+        this.maxWaitNanos = requestTimeout.toNanos();
+    }
+
+    /** Calls {@code propose} in the write's turn, or fails the listener without proposing. */
+    public void schedule(
+            ServerCall<?, ?> call, Command command, OutcomeListener listener, Consumer<OutcomeListener> propose) {
+        ClientConnection client = call.getAttributes().get(ClientConnection.KEY);
+        if (client == null) {
+            propose.accept(listener);
+        } else if (client.loop().inEventLoop()) {
+            WriteWindow window = client.writes(this);
+            window.submit(new Scheduled(window, call, command, listener, propose));
+        } else {
+            client.loop().execute(() -> schedule(call, command, listener, propose));
+        }
+    }
+
+    /** Proposes a lease command. A revocation, which can delete many keys, waits for its turn. */
+    public CompletableFuture<Outcome> submitLeaseCommand(Command command) {
+        ServerCall<?, ?> call = REVOKE.get();
+        if (call == null) {
+            return replica.proposer().submit(command);
+        }
+        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+        schedule(call, command, OutcomeListener.completing(outcome), listener -> replica.proposer()
+                .submit(command, listener));
+        return outcome;
+    }
+
+    /** Makes the call of a revocation known to {@link #submitLeaseCommand}. */
+    public static <Q, R> ServerCall.Listener<Q> interceptRevoke(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        return call.getMethodDescriptor()
+                        .getFullMethodName()
+                        .equals(LeaseGrpc.getLeaseRevokeMethod().getFullMethodName())
+                ? Contexts.interceptCall(Context.current().withValue(REVOKE, call), call, headers, next)
+                : next.startCall(call, headers);
+    }
+
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public long term() {
+        return replica.raft().leadership().term();
+    }
+
+    @Override
+    public long applyNanos(long now) {
+        return replica.applier().workedNanos(now);
+    }
+
+    @Override
+    public long commands() {
+        return replica.applier().appliedCommands();
+    }
+
+    private final class Scheduled extends WriteWindow.Write implements OutcomeListener {
+        private final WriteWindow window;
+        private final ServerCall<?, ?> call;
+        private final OutcomeListener listener;
+        private final Consumer<OutcomeListener> propose;
+        private final long deadlineNanos;
+        private long executionNanos;
+
+        Scheduled(
+                WriteWindow window,
+                ServerCall<?, ?> call,
+                Command command,
+                OutcomeListener listener,
+                Consumer<OutcomeListener> propose) {
+            super(WriteCost.of(command));
+            this.window = window;
+            this.call = call;
+            this.listener = listener;
+            this.propose = propose;
+            Deadline deadline = Context.current().getDeadline();
+            this.deadlineNanos = System.nanoTime()
+                    + (deadline == null
+                            ? maxWaitNanos
+                            : Math.min(maxWaitNanos, deadline.timeRemaining(TimeUnit.NANOSECONDS)));
+        }
+
+        @Override
+        protected void propose() {
+            propose.accept(this);
+        }
+
+        @Override
+        protected boolean isExpiredAt(long nanos) {
+            return call.isCancelled() || nanos - deadlineNanos >= 0;
+        }
+
+        /** Unlike a timeout, this error tells the client that the write had no effect. */
+        @Override
+        protected void drop() {
+            listener.failed(
+                    (replica.raft().leadership().hasLeader() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.NO_LEADER)
+                            .exception());
+        }
+
+        @Override
+        public void executed(long nanos) {
+            executionNanos = nanos;
+        }
+
+        @Override
+        public void applied(Outcome outcome) {
+            window.completed(this, executionNanos);
+            listener.applied(outcome);
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            window.completed(this, -1);
+            listener.failed(cause);
+        }
+    }
+}

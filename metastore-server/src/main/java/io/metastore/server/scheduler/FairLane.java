@@ -1,0 +1,122 @@
+package io.metastore.server.scheduler;
+
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
+
+/**
+ * Shares threads between clients. The next task is that of the client that has used the least time, so a flood queues
+ * behind itself. A client's own tasks start in order. Thread-safe.
+ */
+public final class FairLane {
+    private static final int MAX_QUEUED_PER_CLIENT = 10_000;
+
+    private static final class Flow {
+        final Object client;
+        final Queue<Runnable> tasks = new ArrayDeque<>();
+        long usedNanos;
+        long turn;
+        int running;
+
+        Flow(Object client, long usedNanos) {
+            this.client = client;
+            this.usedNanos = usedNanos;
+        }
+    }
+
+    private final Executor pool;
+    private final int threads;
+    private final int threadsPerClient;
+    private final LongSupplier nanoTime;
+
+    // Guarded by this.
+    private final Map<Object, Flow> flows = new HashMap<>();
+    private final TreeSet<Flow> ready =
+            new TreeSet<>(Comparator.<Flow>comparingLong(flow -> flow.usedNanos).thenComparingLong(flow -> flow.turn));
+    private int workers;
+    private long turns;
+
+    /** The time that a client with an equal share would have used. New clients start here, so none can save up time. */
+    private long fairNanos;
+
+    /** @param pool has at least {@code threads} threads */
+    public FairLane(Executor pool, int threads, int threadsPerClient, LongSupplier nanoTime) {
+        this.pool = pool;
+        this.threads = threads;
+        this.threadsPerClient = threadsPerClient;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Returns an executor whose tasks count as those of one client. */
+    public Executor newClient() {
+        Object client = new Object();
+        return task -> execute(client, task);
+    }
+
+    /** @throws RejectedExecutionException if the client's queue is full, or the member is closing */
+    public void execute(Object client, Runnable task) {
+        synchronized (this) {
+            Flow flow = flows.computeIfAbsent(client, key -> new Flow(key, fairNanos));
+            if (flow.tasks.size() >= MAX_QUEUED_PER_CLIENT) {
+                throw new RejectedExecutionException("too many queued requests");
+            }
+            flow.tasks.add(task);
+            if (flow.tasks.size() == 1) {
+                flow.usedNanos = Math.max(flow.usedNanos, fairNanos);
+                requeue(flow);
+            }
+            if (workers == threads || ready.isEmpty()) {
+                return;
+            }
+            workers++;
+        }
+        pool.execute(this::work);
+    }
+
+    private void work() {
+        while (true) {
+            Flow flow;
+            Runnable task;
+            synchronized (this) {
+                flow = Thread.currentThread().isInterrupted() ? null : ready.pollFirst();
+                if (flow == null) {
+                    workers--;
+                    return;
+                }
+                task = flow.tasks.remove();
+                flow.running++;
+                // Time that no other client wanted is no debt.
+                fairNanos = Math.max(fairNanos, flow.usedNanos);
+                requeue(flow);
+            }
+            long start = nanoTime.getAsLong();
+            task.run();
+            completed(flow, nanoTime.getAsLong() - start);
+        }
+    }
+
+    private synchronized void completed(Flow flow, long nanos) {
+        ready.remove(flow);
+        flow.usedNanos += nanos;
+        fairNanos += nanos / flows.size();
+        if (--flow.running == 0 && flow.tasks.isEmpty()) {
+            flows.remove(flow.client);
+        } else {
+            requeue(flow);
+        }
+    }
+
+    private void requeue(Flow flow) {
+        if (!flow.tasks.isEmpty() && flow.running < threadsPerClient) {
+
+            flow.turn = ++turns;
+            ready.add(flow);
+        }
+    }
+}

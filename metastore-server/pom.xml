@@ -619,6 +619,19 @@
                 </configuration>
               </execution>
               <execution>
+                <id>conditions</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>ConditionsIT</test>
+                  <reportNameSuffix>conditions</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <conditions>all</conditions>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <execution>
                 <id>five</id>
                 <goals>
                   <goal>integration-test</goal>

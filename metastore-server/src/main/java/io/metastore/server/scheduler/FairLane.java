@@ -59,7 +59,11 @@ public final class FairLane {
         return task -> execute(client, task);
     }
 
-    /** @throws RejectedExecutionException if the client's queue is full, or the member is closing */
+    /**
+     * Queues a task.
+     *
+     * @throws RejectedExecutionException if the client's queue is full, or the member is closing
+     */
     public void execute(Object client, Runnable task) {
         synchronized (this) {
             Flow flow = flows.computeIfAbsent(client, key -> new Flow(key, fairNanos));

@@ -104,7 +104,7 @@ public final class WriteWindow {
         }
     }
 
-    /** @param applyNanos negative if the write was not applied */
+    /** Releases the window. The apply time is negative if the write was not applied. */
     public void completed(Write write, long applyNanos) {
         Flow flow = flowOf(write);
         if (write.term == term) {

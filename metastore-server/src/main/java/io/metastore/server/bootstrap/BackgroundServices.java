@@ -1,5 +1,6 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.server.compaction.PeerRetention;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.cluster.ClusterVersionKeeper;
@@ -162,9 +163,13 @@ record BackgroundServices(
         if (!compactor.interval().isZero()) {
             threads.repeat(compactor.interval(), compactor::tick);
         }
-        if (config.autoCompaction() instanceof AutoCompaction.NearQuota) {
+        PeerRetention.serve(replica.peers(), compactor::limit);
+if (config.autoCompaction() instanceof AutoCompaction.NearQuota) {
+PeerRetention retention = new PeerRetention(replica, config.dataDir().resolve("member").resolve("peer-retention"), threads.admin(), config.electionTimeout());
+retention.tick();
+threads.repeat(PeerRetention.INTERVAL, retention::tick);
             QuotaCompactor nearQuota = new QuotaCompactor(
-                    new ReplicaSpace(replica, disk, heap), threads.pool("quota", 1, 1), System::nanoTime);
+                    new ReplicaSpace(replica, disk, heap, retention), threads.pool("quota", 1, 1), System::nanoTime);
             space.throttleWith(nearQuota::throttle);
             threads.repeat(QuotaCompactor.INTERVAL, nearQuota::tick);
         }

@@ -32,6 +32,7 @@ public final class AutoCompactor {
     private int ticksSinceCompaction;
     private volatile boolean due;
     private volatile long compactedTo;
+private volatile long expiredRevision;
 
     /**
      * @param compact compacts to a revision; completes with true when done or already compacted, with false to be retried
@@ -61,7 +62,15 @@ public final class AutoCompactor {
         return periodic.retention().compareTo(MAX_INTERVAL) < 0 ? periodic.retention() : MAX_INTERVAL;
     }
 
-    public void tick() {
+    /** The highest revision that the policy allows another member to compact to. Any thread. */
+public long limit() {
+if (policy instanceof AutoCompaction.Revisions revisions) {
+return Math.max(0, currentRevision.getAsLong() - revisions.retention());
+}
+return policy instanceof AutoCompaction.NearQuota ? Long.MAX_VALUE : expiredRevision;
+}
+
+public void tick() {
         if (policy instanceof AutoCompaction.Periodic periodic) {
             tickPeriodic(periodic);
         } else if (policy instanceof AutoCompaction.Revisions revisions) {
@@ -86,6 +95,7 @@ public final class AutoCompactor {
             due = true;
         }
         long target = window.getFirst();
+expiredRevision = target;
         if (due && isLeader.getAsBoolean() && target != compactedTo) {
             due = false;
             ticksSinceCompaction = 0;

@@ -1,5 +1,6 @@
 package io.metastore.server.compaction;
 
+import java.util.List;
 import io.metastore.storage.engine.EngineClosedException;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@code --auto-compaction-mode=quota}: keeps history until this member is nearly full, then compacts the oldest
- * part, frees the quota and disarms NOSPACE. Every member runs it, because quotas are local. Thread-safe.
+ * part, frees the quota and disarms NOSPACE. Every member runs it, because quotas are local. It never erases
+ * history that another member retains. Thread-safe.
  *
  * <p>All levels are fractions of the member's capacity.
  */
@@ -47,7 +49,13 @@ public final class QuotaCompactor {
         /** Whether compacted history still counts against the quota. */
         boolean isFragmented();
 
-        long revision();
+        /** The current revision, or a lower one if another member retains the history after that. */
+long compactableRevision();
+
+/** Updates {@link #compactableRevision}, because a member may have restarted with other settings. */
+void refreshRetention() throws IOException, InterruptedException;
+
+List<String> retainingMembers();
 
         long compactedRevision();
 
@@ -73,6 +81,7 @@ public final class QuotaCompactor {
     private volatile double startLevel = START_LEVEL;
 
     private volatile long notBeforeNanos;
+private volatile List<String> reportedRetaining = List.of();
 
     public QuotaCompactor(Store store, Executor executor, LongSupplier nanoTime) {
         this.store = store;
@@ -87,13 +96,21 @@ public final class QuotaCompactor {
         if (level <= TARGET_LEVEL) {
             startLevel = START_LEVEL; // a client or another member has compacted
         }
-        Pass pass = startIfDue(level, 0);
+        reportRetaining(level >= START_LEVEL || store.hasAlarm() ? store.retainingMembers() : List.of());
+Pass pass = startIfDue(level, 0);
         if (pass != null && nanoTime.getAsLong() - pass.startNanos() > MAX_WRITE_DELAY.toNanos()) {
             pass.admitsWrites().complete(null);
         }
     }
 
-    /** Returns a future that a write must wait for, so that clients cannot outrun the compaction; usually null. */
+    private void reportRetaining(List<String> members) {
+if (!members.isEmpty() && !members.equals(reportedRetaining)) {
+LOG.warn("this member is nearly full, but others retain history or have not reported their settings: free space, or compact manually members={}", members);
+}
+reportedRetaining = members;
+}
+
+/** Returns a future that a write must wait for, so that clients cannot outrun the compaction; usually null. */
     public @Nullable CompletableFuture<Void> throttle(long writeBytes) {
         double level = store.level(writeBytes);
         Pass pass = startIfDue(level, writeBytes);
@@ -126,15 +143,15 @@ public final class QuotaCompactor {
     }
 
     private boolean hasHistory() {
-        return store.revision() > store.compactedRevision();
+        return store.compactableRevision() > store.compactedRevision();
     }
 
     private boolean canDisarm() {
         return store.hasAlarm() && !store.isDiskFull() && store.level(0) < DISARM_LEVEL;
     }
 
-    private void run(Pass pass, long writeBytes) {
-        try {
+    private void run(Pass pass, long writeBytes) { try {
+store.refreshRetention();
             store.freeQuota();
             if (store.isDiskFull()) {
                 freeDisk();
@@ -165,7 +182,7 @@ public final class QuotaCompactor {
             if (store.level(writeBytes) <= (step < HALVINGS_TO_RECENT ? TARGET_LEVEL : KEEP_RECENT_LEVEL)) {
                 break;
             }
-            store.compact((store.compactedRevision() + store.revision() + 1) / 2);
+            store.compact((store.compactedRevision() + store.compactableRevision() + 1) / 2);
             store.freeQuota();
         }
         LOG.info(
@@ -176,9 +193,11 @@ public final class QuotaCompactor {
     }
 
     private void freeDisk() throws IOException, InterruptedException {
-        store.compact(store.revision());
-        LOG.warn("compacted all history because the disk is nearly full revision={}", store.compactedRevision());
-        store.freeDisk();
+        if (hasHistory()) {
+store.compact(store.compactableRevision());
+LOG.warn("compacted history because the disk is nearly full revision={}", store.compactedRevision());
+}
+store.freeDisk();
         pause();
     }
 

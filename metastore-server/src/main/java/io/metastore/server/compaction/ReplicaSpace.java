@@ -22,8 +22,10 @@ public final class ReplicaSpace implements QuotaCompactor.Store {
     private final SpaceGuard disk;
     private final HeapSpaceGuard heap;
     private final Defragmenter defragmenter;
+private final PeerRetention retention;
 
-    public ReplicaSpace(Replica replica, SpaceGuard disk, HeapSpaceGuard heap) {
+    public ReplicaSpace(Replica replica, SpaceGuard disk, HeapSpaceGuard heap, PeerRetention retention) {
+this.retention = retention;
         this.replica = replica;
         this.state = replica.state();
         this.disk = disk;
@@ -61,19 +63,31 @@ public final class ReplicaSpace implements QuotaCompactor.Store {
     }
 
     @Override
-    public long revision() {
-        return state.store().currentRevision();
-    }
+    public long compactableRevision() {
+// A standby compacts only when its source cluster does.
+return state.standby().getActive() ? 0 : Math.min(state.store().currentRevision(), retention.limit());
+}
 
-    @Override
-    public long compactedRevision() {
-        // Report all history as compacted on a standby, which compacts only when its source cluster does.
-        return state.standby().getActive()
-                ? revision()
-                : Math.max(0, state.store().compactedRevision());
-    }
+@Override
+public void refreshRetention() throws IOException, InterruptedException {
+try {
+retention.refresh().get();
+} catch (ExecutionException failed) {
+throw new IOException(failed.getCause());
+}
+}
 
-    @Override
+@Override
+public List<String> retainingMembers() {
+return retention.retaining();
+}
+
+@Override
+public long compactedRevision() {
+return Math.max(0, state.store().compactedRevision());
+}
+
+@Override
     public void compact(long revision) throws IOException, InterruptedException {
         commit(new Command.Compact(
                 CompactionRequest.newBuilder().setRevision(revision).build()));

@@ -1,5 +1,8 @@
 package io.metastore.server.compaction;
 
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -73,7 +76,18 @@ class QuotaCompactorTest {
         assertThat(store.alarm).isFalse();
     }
 
-    private void tickAt(long revision) {
+    @ParameterizedTest
+@CsvSource({"true,0", "true,40", "false,0", "false,40"})
+void keepsTheHistoryThatAPeerRetains(boolean diskFull, long limit) {
+store.diskFull = diskFull;
+store.alarm = true;
+store.peerLimit = limit;
+tickAt(diskFull ? 100 : 1000);
+assertThat(store.compacted).isEqualTo(limit);
+assertThat(store.alarm).isTrue();
+}
+
+private void tickAt(long revision) {
         store.revision = revision;
         compactor.tick();
         while (!passes.isEmpty()) {
@@ -87,6 +101,8 @@ class QuotaCompactorTest {
         long revision;
         long compacted;
         long freed;
+long peerLimit = Long.MAX_VALUE;
+long knownLimit = Long.MAX_VALUE;
         boolean alarm;
         boolean diskFull;
         boolean quorum = true;
@@ -112,9 +128,19 @@ class QuotaCompactorTest {
         }
 
         @Override
-        public long revision() {
-            return revision;
-        }
+        public long compactableRevision() {
+return Math.min(revision, knownLimit);
+}
+
+@Override
+public void refreshRetention() {
+knownLimit = peerLimit;
+}
+
+@Override
+public List<String> retainingMembers() {
+return List.of();
+}
 
         @Override
         public long compactedRevision() {

@@ -162,7 +162,10 @@ final class StandbySteps {
         }
         for (long id : update.getAbsentList()) {
             if (leases.existsNow(id) && !isInUse(id, update)) {
-                leases.scanKeysNow(id).forEach(key -> leases.detach(keys.batch(), id, key));
+                for (Key key : leases.scanKeysNow(id)) {
+keys.reserveRow(key);
+leases.detach(keys.batch(), id, key);
+}
                 leases.revoke(keys.batch(), id);
             }
         }

@@ -8,5 +8,10 @@ import java.time.Duration;
  * jwt,sign-method=RS256,pub-key=…}
  * @param tokenTtl the idle time after which a simple token expires
  * @param bcryptCost the base-2 logarithm of the number of bcrypt rounds
+ * @param unlocksStandby whether to disable auth on a standby where no user has the root role
  */
-public record AuthConfig(String token, Duration tokenTtl, int bcryptCost) {}
+public record AuthConfig(String token, Duration tokenTtl, int bcryptCost, boolean unlocksStandby) {
+    public AuthConfig(String token, Duration tokenTtl, int bcryptCost) {
+        this(token, tokenTtl, bcryptCost, false);
+    }
+}

@@ -1,6 +1,5 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.server.compaction.PeerRetention;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.cluster.ClusterVersionKeeper;
@@ -12,6 +11,7 @@ import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.cluster.SelfPromotion;
 import io.metastore.server.compaction.AutoCompactor;
 import io.metastore.server.compaction.Defragmenter;
+import io.metastore.server.compaction.PeerRetention;
 import io.metastore.server.compaction.QuotaCompactor;
 import io.metastore.server.compaction.ReplicaSpace;
 import io.metastore.server.compaction.SpaceReclaimer;
@@ -164,10 +164,14 @@ record BackgroundServices(
             threads.repeat(compactor.interval(), compactor::tick);
         }
         PeerRetention.serve(replica.peers(), compactor::limit);
-if (config.autoCompaction() instanceof AutoCompaction.NearQuota) {
-PeerRetention retention = new PeerRetention(replica, config.dataDir().resolve("member").resolve("peer-retention"), threads.admin(), config.electionTimeout());
-retention.tick();
-threads.repeat(PeerRetention.INTERVAL, retention::tick);
+        if (config.autoCompaction() instanceof AutoCompaction.NearQuota) {
+            PeerRetention retention = new PeerRetention(
+                    replica,
+                    config.dataDir().resolve("member").resolve("peer-retention"),
+                    threads.admin(),
+                    config.electionTimeout());
+            retention.tick();
+            threads.repeat(PeerRetention.INTERVAL, retention::tick);
             QuotaCompactor nearQuota = new QuotaCompactor(
                     new ReplicaSpace(replica, disk, heap, retention), threads.pool("quota", 1, 1), System::nanoTime);
             space.throttleWith(nearQuota::throttle);

@@ -80,6 +80,7 @@ final class MemberStarter {
     private static final Duration LONG_APPLY = Duration.ofMillis(200);
 
     private static final int NAME_LOOKUP_QUEUE = 64;
+    private static final int STANDBY_STATUS_QUEUE = 256;
     private static final int PROMOTION_QUEUE = 4;
 
     private final ServerConfig config;
@@ -307,7 +308,10 @@ final class MemberStarter {
 
     private Standby createStandby(Replica replica, ClusterLimits limits, HeapSpaceGuard heap) {
         Standby.Threads own = new Standby.Threads(
-                threads.factory("standby"), threads.pool("promote", 1, PROMOTION_QUEUE), threads.replies());
+                threads.factory("standby"),
+                threads.pool("promote", 1, PROMOTION_QUEUE),
+                threads.replies(),
+                threads.pool("standby-files", 1, STANDBY_STATUS_QUEUE));
         return closer.register(new Standby(config, replica, limits, heap, own));
     }
 

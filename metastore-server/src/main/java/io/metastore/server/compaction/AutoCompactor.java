@@ -32,7 +32,7 @@ public final class AutoCompactor {
     private int ticksSinceCompaction;
     private volatile boolean due;
     private volatile long compactedTo;
-private volatile long expiredRevision;
+    private volatile long expiredRevision;
 
     /**
      * @param compact compacts to a revision; completes with true when done or already compacted, with false to be retried
@@ -63,14 +63,14 @@ private volatile long expiredRevision;
     }
 
     /** The highest revision that the policy allows another member to compact to. Any thread. */
-public long limit() {
-if (policy instanceof AutoCompaction.Revisions revisions) {
-return Math.max(0, currentRevision.getAsLong() - revisions.retention());
-}
-return policy instanceof AutoCompaction.NearQuota ? Long.MAX_VALUE : expiredRevision;
-}
+    public long limit() {
+        if (policy instanceof AutoCompaction.Revisions revisions) {
+            return Math.max(0, currentRevision.getAsLong() - revisions.retention());
+        }
+        return policy instanceof AutoCompaction.NearQuota ? Long.MAX_VALUE : expiredRevision;
+    }
 
-public void tick() {
+    public void tick() {
         if (policy instanceof AutoCompaction.Periodic periodic) {
             tickPeriodic(periodic);
         } else if (policy instanceof AutoCompaction.Revisions revisions) {
@@ -95,7 +95,7 @@ public void tick() {
             due = true;
         }
         long target = window.getFirst();
-expiredRevision = target;
+        expiredRevision = target;
         if (due && isLeader.getAsBoolean() && target != compactedTo) {
             due = false;
             ticksSinceCompaction = 0;

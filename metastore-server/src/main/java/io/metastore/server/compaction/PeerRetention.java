@@ -1,7 +1,9 @@
 package io.metastore.server.compaction;
 
+import com.google.common.primitives.Longs;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Replica;
+import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +18,6 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import com.google.common.primitives.Longs;
-import io.metastore.storage.cluster.Member;
 
 /**
  * Tracks the revision up to which the peers' retention settings allow a compaction, which erases history on every member.
@@ -31,7 +31,7 @@ public final class PeerRetention {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerRetention.class);
     private static final int TICKS_PER_POLL = 20;
-private static final String METHOD = "Retention";
+    private static final String METHOD = "Retention";
 
     private final Replica replica;
     private final Path file;
@@ -40,9 +40,9 @@ private static final String METHOD = "Retention";
     private final Map<Long, Long> limits = new ConcurrentHashMap<>();
     private volatile List<String> stored = List.of();
 
-// Confined to the caller of tick.
-private CompletableFuture<Void> polled = CompletableFuture.completedFuture(null);
-private long ticks;
+    // Confined to the caller of tick.
+    private CompletableFuture<Void> polled = CompletableFuture.completedFuture(null);
+    private long ticks;
 
     /** @param writer runs one task at a time */
     public PeerRetention(Replica replica, Path file, Executor writer, Duration timeout) {
@@ -68,14 +68,16 @@ private long ticks;
     /** Call it every {@link #INTERVAL}. Does not block. */
     public void tick() {
         // A new peer is polled sooner, because it would block compactions if it stopped before its first response.
-if (polled.isDone() && (++ticks % TICKS_PER_POLL == 0 || peers().anyMatch(peer -> !limits.containsKey(peer.id())))) {
-polled = refresh();
-}
+        if (polled.isDone()
+                && (++ticks % TICKS_PER_POLL == 0 || peers().anyMatch(peer -> !limits.containsKey(peer.id())))) {
+            polled = refresh();
+        }
     }
 
     /** Completes when every peer has responded or timed out. */
     CompletableFuture<Void> refresh() {
-        return CompletableFuture.allOf(peers().map(this::request).toArray(CompletableFuture[]::new)).thenRun(this::store);
+        return CompletableFuture.allOf(peers().map(this::request).toArray(CompletableFuture[]::new))
+                .thenRun(this::store);
     }
 
     long limit() {
@@ -84,7 +86,9 @@ polled = refresh();
 
     /** The names of the peers that retain history, or have not responded. */
     List<String> retaining() {
-        return peers().filter(peer -> limitOf(peer) < Long.MAX_VALUE).map(Member::name).toList();
+        return peers().filter(peer -> limitOf(peer) < Long.MAX_VALUE)
+                .map(Member::name)
+                .toList();
     }
 
     private long limitOf(Member peer) {
@@ -92,11 +96,13 @@ polled = refresh();
     }
 
     private Stream<Member> peers() {
-        return replica.state().members().members().stream().filter(member -> member.id() != replica.memberId() && member.hasStarted());
+        return replica.state().members().members().stream()
+                .filter(member -> member.id() != replica.memberId() && member.hasStarted());
     }
 
     private CompletableFuture<Void> request(Member peer) {
-        return replica.peers().call(peer.id(), METHOD, new byte[0], timeout)
+        return replica.peers()
+                .call(peer.id(), METHOD, new byte[0], timeout)
                 .thenAccept(body -> limits.put(peer.id(), Longs.fromByteArray(body)))
                 .exceptionally(failure -> {
                     LOG.debug("keeping the last known retention peer={}", peer.name(), failure);
@@ -105,7 +111,9 @@ polled = refresh();
     }
 
     private synchronized void store() {
-        List<String> ids = peers().filter(peer -> limitOf(peer) == Long.MAX_VALUE).map(peer -> Long.toHexString(peer.id())).toList();
+        List<String> ids = peers().filter(peer -> limitOf(peer) == Long.MAX_VALUE)
+                .map(peer -> Long.toHexString(peer.id()))
+                .toList();
         try {
             if (!ids.equals(stored)) {
                 writer.execute(() -> write(ids));

@@ -1,9 +1,9 @@
 package io.metastore.server.compaction;
 
-import java.util.List;
 import io.metastore.storage.engine.EngineClosedException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -50,12 +50,12 @@ public final class QuotaCompactor {
         boolean isFragmented();
 
         /** The current revision, or a lower one if another member retains the history after that. */
-long compactableRevision();
+        long compactableRevision();
 
-/** Updates {@link #compactableRevision}, because a member may have restarted with other settings. */
-void refreshRetention() throws IOException, InterruptedException;
+        /** Updates {@link #compactableRevision}, because a member may have restarted with other settings. */
+        void refreshRetention() throws IOException, InterruptedException;
 
-List<String> retainingMembers();
+        List<String> retainingMembers();
 
         long compactedRevision();
 
@@ -81,7 +81,7 @@ List<String> retainingMembers();
     private volatile double startLevel = START_LEVEL;
 
     private volatile long notBeforeNanos;
-private volatile List<String> reportedRetaining = List.of();
+    private volatile List<String> reportedRetaining = List.of();
 
     public QuotaCompactor(Store store, Executor executor, LongSupplier nanoTime) {
         this.store = store;
@@ -97,20 +97,22 @@ private volatile List<String> reportedRetaining = List.of();
             startLevel = START_LEVEL; // a client or another member has compacted
         }
         reportRetaining(level >= START_LEVEL || store.hasAlarm() ? store.retainingMembers() : List.of());
-Pass pass = startIfDue(level, 0);
+        Pass pass = startIfDue(level, 0);
         if (pass != null && nanoTime.getAsLong() - pass.startNanos() > MAX_WRITE_DELAY.toNanos()) {
             pass.admitsWrites().complete(null);
         }
     }
 
     private void reportRetaining(List<String> members) {
-if (!members.isEmpty() && !members.equals(reportedRetaining)) {
-LOG.warn("this member is nearly full, but others retain history or have not reported their settings: free space, or compact manually members={}", members);
-}
-reportedRetaining = members;
-}
+        if (!members.isEmpty() && !members.equals(reportedRetaining)) {
+            LOG.warn(
+                    "this member is nearly full, but others retain history or have not reported their settings: free space, or compact manually members={}",
+                    members);
+        }
+        reportedRetaining = members;
+    }
 
-/** Returns a future that a write must wait for, so that clients cannot outrun the compaction; usually null. */
+    /** Returns a future that a write must wait for, so that clients cannot outrun the compaction; usually null. */
     public @Nullable CompletableFuture<Void> throttle(long writeBytes) {
         double level = store.level(writeBytes);
         Pass pass = startIfDue(level, writeBytes);
@@ -150,8 +152,9 @@ reportedRetaining = members;
         return store.hasAlarm() && !store.isDiskFull() && store.level(0) < DISARM_LEVEL;
     }
 
-    private void run(Pass pass, long writeBytes) { try {
-store.refreshRetention();
+    private void run(Pass pass, long writeBytes) {
+        try {
+            store.refreshRetention();
             store.freeQuota();
             if (store.isDiskFull()) {
                 freeDisk();
@@ -194,10 +197,10 @@ store.refreshRetention();
 
     private void freeDisk() throws IOException, InterruptedException {
         if (hasHistory()) {
-store.compact(store.compactableRevision());
-LOG.warn("compacted history because the disk is nearly full revision={}", store.compactedRevision());
-}
-store.freeDisk();
+            store.compact(store.compactableRevision());
+            LOG.warn("compacted history because the disk is nearly full revision={}", store.compactedRevision());
+        }
+        store.freeDisk();
         pause();
     }
 

@@ -22,10 +22,10 @@ public final class ReplicaSpace implements QuotaCompactor.Store {
     private final SpaceGuard disk;
     private final HeapSpaceGuard heap;
     private final Defragmenter defragmenter;
-private final PeerRetention retention;
+    private final PeerRetention retention;
 
     public ReplicaSpace(Replica replica, SpaceGuard disk, HeapSpaceGuard heap, PeerRetention retention) {
-this.retention = retention;
+        this.retention = retention;
         this.replica = replica;
         this.state = replica.state();
         this.disk = disk;
@@ -64,30 +64,30 @@ this.retention = retention;
 
     @Override
     public long compactableRevision() {
-// A standby compacts only when its source cluster does.
-return state.standby().getActive() ? 0 : Math.min(state.store().currentRevision(), retention.limit());
-}
+        // A standby compacts only when its source cluster does.
+        return state.standby().getActive() ? 0 : Math.min(state.store().currentRevision(), retention.limit());
+    }
 
-@Override
-public void refreshRetention() throws IOException, InterruptedException {
-try {
-retention.refresh().get();
-} catch (ExecutionException failed) {
-throw new IOException(failed.getCause());
-}
-}
+    @Override
+    public void refreshRetention() throws IOException, InterruptedException {
+        try {
+            retention.refresh().get();
+        } catch (ExecutionException failed) {
+            throw new IOException(failed.getCause());
+        }
+    }
 
-@Override
-public List<String> retainingMembers() {
-return retention.retaining();
-}
+    @Override
+    public List<String> retainingMembers() {
+        return retention.retaining();
+    }
 
-@Override
-public long compactedRevision() {
-return Math.max(0, state.store().compactedRevision());
-}
+    @Override
+    public long compactedRevision() {
+        return Math.max(0, state.store().compactedRevision());
+    }
 
-@Override
+    @Override
     public void compact(long revision) throws IOException, InterruptedException {
         commit(new Command.Compact(
                 CompactionRequest.newBuilder().setRevision(revision).build()));

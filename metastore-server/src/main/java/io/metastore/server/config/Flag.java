@@ -562,7 +562,13 @@ public enum Flag {
             DURATION,
             "standby-verify-interval",
             "5m",
-            "Time between hash comparisons with the standby's source."),
+            "Time between comparisons with the standby's source."),
+    STANDBY_DISABLE_AUTH(
+            METASTORE,
+            BOOL,
+            "standby-disable-auth",
+            "false",
+            "Without --standby-of, disable auth on a standby where no user has the root role."),
     MAX_CONNECTIONS_PER_ADDRESS(
             METASTORE,
             UINT,

@@ -365,7 +365,8 @@ public record ServerConfig(
                 new AuthConfig(
                         options.get(Flag.AUTH_TOKEN),
                         Duration.ofSeconds(typed.orDefault(Flag.AUTH_TOKEN_TTL, Integer.MAX_VALUE)),
-                        bcryptCost(options)),
+                        bcryptCost(options),
+                        typed.bool(Flag.STANDBY_DISABLE_AUTH)),
                 HttpAccess.from(typed),
                 FrontDoor.from(typed, listenClient, directory, certYears),
                 PeerDoor.from(typed, listenPeer, directory, certYears),

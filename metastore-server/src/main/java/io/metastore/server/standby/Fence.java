@@ -18,13 +18,15 @@ import java.util.Set;
 /**
  * Stops the source's writes with a CORRUPT alarm, which also stops lease expiry and survives restarts. Not thread-safe.
  *
- * <p>The alarm's member ID is the standby's ID with random low bits. A repeated promotion therefore recognizes an
- * earlier fence, but a deposed leader cannot lift a later one.
+ * <p>The alarm's member ID is the standby's ID with random low bits. The next leader therefore recognizes an
+ * earlier fence, but a deposed leader cannot lift a later one. A completed promotion adds a second alarm, the seal, which no
+ * standby lifts: an older copy of the standby's data would take the first for that of an interrupted promotion.
  */
 final class Fence {
     private static final int ATTEMPT_BITS = 24;
 
     private final long id;
+    private final long sealId;
 
     /** The alarms of this and earlier attempts that may be active. */
     private final Set<Long> raised = new HashSet<>();
@@ -32,6 +34,7 @@ final class Fence {
     private boolean unacknowledged;
 
     Fence(long standbyId) {
+        sealId = ~standbyId;
         id = (standbyId >>> ATTEMPT_BITS << ATTEMPT_BITS) | new SecureRandom().nextInt(1 << ATTEMPT_BITS);
     }
 
@@ -93,6 +96,15 @@ final class Fence {
         }
         throw new StandbyException(
                 "the source accepts writes despite the fence: disarm it, stop the writers and promote without --fence");
+    }
+
+    void seal(Source source) {
+        change(source, AlarmAction.ACTIVATE, sealId);
+    }
+
+    /** Whether the source has a fence or the seal of this standby. */
+    boolean holds(Source source) {
+        return inspect(source).stream().anyMatch(alarm -> alarm.getMemberID() == sealId) || mayBeRaised();
     }
 
     void lift(Source source) {

@@ -4,12 +4,16 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.log.SourceRecord;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.engine.EngineSnapshot;
+import io.metastore.storage.mvcc.Head;
 import io.metastore.storage.mvcc.HistoryWalk;
+import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.mvcc.Revision;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the standby's own history in pages, so that the caller holds no engine cursor while it waits. Not thread-safe. */
@@ -36,6 +40,29 @@ final class LocalHistory implements AutoCloseable {
         boolean due =
                 next != null && (next.getRevision() == revision ? next.getSub() <= sub : next.getRevision() < revision);
         return due ? page.remove() : null;
+    }
+
+    /** Advances to a position, and returns the record there, if any. */
+    @Nullable
+    SourceRecord seek(Revision at, Consumer<SourceRecord> skipped) {
+        while (true) {
+            SourceRecord record = nextUpTo(at.main(), at.sub());
+            if (record == null || (record.getRevision() == at.main() && record.getSub() == at.sub())) {
+                return record;
+            }
+            skipped.accept(record);
+        }
+    }
+
+    /** Whether the record is the current version of its key. */
+    static boolean isLive(MvccStore store, SourceRecord record) {
+        return !record.getDeleted()
+                && store.read(view -> {
+                    Head head = view.metadata(Key.of(record.getKv().getKey()));
+                    return head != null
+                            && head.modRevision() == record.getRevision()
+                            && head.version() == record.getKv().getVersion();
+                });
     }
 
     private void readPage() {

@@ -18,10 +18,19 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 
-/** Keeps the source's data from filling this member's disk or heap, and holds downloaded snapshots. Thread-safe. */
+/** Keeps the source's data from filling this member's disk or heap, and holds its downloads. Thread-safe. */
 final class LocalSpace {
     /** A record is stored in history, as its key's newest version, and in the Raft log. */
     private static final int COPIES = 3;
+
+    private static final long MAX_BUFFER_BYTES = 1L << 30;
+    private static final int BUFFER_DISK_SHARE = 8;
+    private static final int RESPONSE_HEAP_SHARE = 16;
+
+    /** Above etcd's default request limit. */
+    private static final long MIN_RESPONSE_BYTES = 2 << 20;
+
+    private static final long MAX_RESPONSE_BYTES = 64 << 20;
 
     private final AlarmStore alarms;
     private final Lessor leases;
@@ -29,18 +38,20 @@ final class LocalSpace {
     private final Path dataDir;
     private final Path downloads;
     private final HeapSpaceGuard heap;
+    private final long heapBytes;
 
     interface SnapshotTask {
         void run(EtcdSnapshotReader snapshot) throws IOException;
     }
 
-    LocalSpace(StateMachine state, Path dataDir, HeapSpaceGuard heap, LongSupplier maxLeases) {
+    LocalSpace(StateMachine state, Path dataDir, HeapSpaceGuard heap, long heapBytes, LongSupplier maxLeases) {
         this.alarms = state.alarms();
         this.leases = state.leases();
         this.maxLeases = maxLeases;
         this.dataDir = dataDir;
         this.downloads = dataDir.resolve("member").resolve("standby");
         this.heap = heap;
+        this.heapBytes = heapBytes;
     }
 
     void deleteLeftovers() throws IOException {
@@ -85,9 +96,7 @@ final class LocalSpace {
     void withSnapshot(Source source, SnapshotTask task) {
         long bytes = source.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
                 .getDbSize();
-        diskShortage(2 * bytes).ifPresent(reason -> {
-            throw new StandbyException(reason);
-        });
+        requireDisk(2 * bytes);
         Path file = downloads.resolve(UUID.randomUUID() + ".db");
         try {
             Files.createDirectories(downloads, OwnerOnly.directory(downloads));
@@ -102,6 +111,24 @@ final class LocalSpace {
         } catch (IOException failure) {
             throw StandbyException.of(failure);
         }
+    }
+
+    /** The size of the largest watch response that the heap can take. */
+    int maxResponseBytes() {
+        return (int) Math.min(MAX_RESPONSE_BYTES, Math.max(MIN_RESPONSE_BYTES, heapBytes / RESPONSE_HEAP_SHARE));
+    }
+
+    EventBuffer newEventBuffer() throws IOException {
+        Files.createDirectories(downloads, OwnerOnly.directory(downloads));
+        return new EventBuffer(
+                downloads.resolve(UUID.randomUUID() + ".events"),
+                Math.min(MAX_BUFFER_BYTES, dataDir.toFile().getUsableSpace() / BUFFER_DISK_SHARE));
+    }
+
+    void requireDisk(long bytes) {
+        diskShortage(bytes).ifPresent(reason -> {
+            throw new StandbyException(reason);
+        });
     }
 
     private Optional<String> diskShortage(long bytes) {

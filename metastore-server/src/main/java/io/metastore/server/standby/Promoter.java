@@ -27,10 +27,12 @@ final class Promoter {
 
     private final Lag lag;
     private final String undo;
+    private final SourceAddresses addresses;
     private final @Nullable SourceProbe probe;
 
     /** @param source the source's endpoints; empty if this member does not know them */
-    Promoter(Replica replica, Lag lag, String source, @Nullable SourceProbe probe) {
+    Promoter(Replica replica, Lag lag, String source, SourceAddresses addresses, @Nullable SourceProbe probe) {
+        this.addresses = addresses;
         this.replica = replica;
         this.state = replica.state();
         this.probe = probe;
@@ -86,10 +88,8 @@ final class Promoter {
             throw new StandbyException("a forced promotion cannot fence the source");
         }
         PromoteResponse.Builder details = PromoteResponse.newBuilder();
-        if (probe == null) {
-            details.addNotes("The source could not be checked (" + NO_SOURCE + ").");
-        } else if (!request.getIgnoreSource()) {
-            requireLost(probe, scope);
+        if (!request.getIgnoreSource()) {
+            requireLost(scope);
         }
         StandbyStep step = StandbyStep.newBuilder()
                 .setForcePromotion(request.getForceBump())
@@ -119,20 +119,29 @@ final class Promoter {
         return details.build();
     }
 
-    private void requireLost(SourceProbe source, Scope scope) {
-        String override = ", or add --ignore-source to get two writable clusters";
-        try {
-            source.query(state.standby().getSourceClusterId(), scope, Source::current);
-        } catch (StandbyException failure) {
-            scope.check(); // a probe that was cut short proves nothing
-            if (failure.isAccessDenied() || failure.isMisconfigured()) {
-                throw new StandbyException("the source " + (failure.isAccessDenied() ? "is" : "may be") + " running ("
-                        + failure.reason() + "): correct the credentials" + override);
-            }
-            return;
+    private void requireLost(Scope scope) {
+        Optional<String> sign = addresses.signOfLife(scope);
+        if (sign.isPresent()) {
+            throw new StandbyException(
+                    diagnose(sign.get(), scope) + ", or add --ignore-source at the risk of two writable clusters");
         }
-        throw new StandbyException("the source is running: "
-                + (state.standby().getStopReason().isEmpty() ? "use --fence" : "stop it") + override);
+    }
+
+    private String diagnose(String sign, Scope scope) {
+        String evidence = sign;
+        if (probe != null) {
+            try {
+                probe.query(state.standby().getSourceClusterId(), scope, Source::current);
+                return "the source is running: "
+                        + (state.standby().getStopReason().isEmpty() ? "use --fence" : "stop it");
+            } catch (StandbyException failure) {
+                if (failure.isAccessDenied()) {
+                    return "the source is running (" + failure.reason() + "): correct the credentials";
+                }
+                evidence += "; " + failure.reason();
+            }
+        }
+        return "the source may be running (" + evidence + "): stop it or correct the --standby-* flags";
     }
 
     /** Reports an earlier promotion. The operator may have returned to the source since then. */
@@ -166,9 +175,9 @@ final class Promoter {
         if (!promoted.getFenced()) {
             return Optional.empty();
         }
-        Fence fence = new Fence(promoted.getId());
-        fence.inspect(source);
-        return fence.mayBeRaised() ? Optional.empty() : Optional.of("the fence on the source was lifted");
+        return new Fence(promoted.getId()).holds(source)
+                ? Optional.empty()
+                : Optional.of("the fence on the source was lifted");
     }
 
     private PromoteResponse.Builder reportUnchecked(String reason) {

@@ -6,6 +6,8 @@ import io.metastore.api.log.SourceRecord;
 import io.metastore.api.log.SourceRecords;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.KeyValue;
+import io.metastore.storage.mvcc.Revision;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -83,6 +85,15 @@ final class RecordWriter {
         log.append(StandbyStep.newBuilder().setSpool(SourceRecords.newBuilder().addAllRecords(unit)));
         unit.clear();
         unitBytes = 0;
+    }
+
+    static SourceRecord ofSnapshot(Revision at, boolean tombstone, byte[] keyValue) throws IOException {
+        KeyValue change = KeyValue.parseFrom(keyValue);
+        if (change.getKey().isEmpty()
+                || (!tombstone && (change.getModRevision() != at.main() || change.getVersion() < 1))) {
+            throw new IOException("the source's snapshot has a corrupt record at revision " + at.main());
+        }
+        return tombstone ? delete(at.main(), at.sub(), change.getKey(), 0) : put(at.main(), at.sub(), change);
     }
 
     static SourceRecord put(long revision, long sub, KeyValue change) {

@@ -5,15 +5,10 @@ import io.metastore.api.log.SourceRecord;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.mvcc.CompactionMarks;
-import io.metastore.storage.mvcc.Head;
-import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.Revision;
-import io.metastore.storage.mvcc.RevisionBump;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Seeds a standby: brings its keys up to a snapshot of the source cluster, by appending the records after the local
@@ -53,31 +48,9 @@ final class Seed {
         hasGap = marks.scheduled() > localRevision;
     }
 
-    /** Throws if the snapshot contradicts the local history. Call it before copying anything from the snapshot. */
-    void requireSameHistory() throws IOException {
-        if (first) {
-            // The initial copy is still incomplete. A hash comparison verifies it later.
-            return;
-        }
-        // An unfinished compaction on the source can still have records that are erased here.
-        long erased = marks.finished() >= store.compactedRevision() ? 0 : store.compactedRevision();
-        long knownBump = store.readRows(RevisionBump::read);
-        try (LocalHistory local = new LocalHistory(store, 0)) {
-            snapshot.history((at, tombstone, keyValue) -> {
-                scope.check();
-                if (keyValue.length == 0) {
-                    if (at.main() > knownBump) {
-                        throw StandbyException.diverged("it was restored with a bump to revision " + at.main());
-                    }
-                } else if (!tombstone && at.main() > erased && at.main() <= localRevision) {
-                    SourceRecord theirs = recordOf(at, false, keyValue);
-                    if (!theirs.equals(seek(local, at, skipped -> {}))
-                            || (marks.finished() >= localRevision && !isLive(theirs))) {
-                        throw StandbyException.diverged("its snapshot differs at revision " + at.main());
-                    }
-                }
-            });
-        }
+    /** Whether the seed replaces a complete copy, instead of only appending to its history. */
+    boolean replacesData() {
+        return hasGap && !first;
     }
 
     /** Proposes the records. The last ones may still be in flight on return. */
@@ -90,7 +63,7 @@ final class Seed {
             if (keyValue.length == 0) {
                 bumpRevision = at.main();
             } else if (at.main() > localRevision) {
-                write(recordOf(at, tombstone, keyValue));
+                write(RecordWriter.ofSnapshot(at, tombstone, keyValue));
             }
         });
         bridge();
@@ -113,7 +86,7 @@ final class Seed {
             snapshot.history((at, tombstone, keyValue) -> {
                 scope.check();
                 if (at.main() <= localRevision) {
-                    seek(local, at, this::deleteIfLive);
+                    local.seek(at, this::deleteIfLive);
                 } else if (tombstone && at.main() == marks.scheduled() && at.main() > bridgeRevision) {
                     KeyValue predecessor = KeyValue.parseFrom(keyValue).toBuilder()
                             .setCreateRevision(bridgeRevision)
@@ -122,26 +95,16 @@ final class Seed {
                     write(RecordWriter.put(bridgeRevision, nextBridgeSub(), predecessor));
                 }
             });
-            seek(local, new Revision(localRevision, Long.MAX_VALUE), this::deleteIfLive);
+            local.seek(new Revision(localRevision, Long.MAX_VALUE), this::deleteIfLive);
         }
     }
 
     /** The deletion is conditional, because an earlier record of the seed may supersede this version. */
     private void deleteIfLive(SourceRecord vanished) {
-        if (isLive(vanished)) {
+        if (LocalHistory.isLive(store, vanished)) {
             write(RecordWriter.delete(
                     bridgeRevision, nextBridgeSub(), vanished.getKv().getKey(), vanished.getRevision()));
         }
-    }
-
-    private boolean isLive(SourceRecord record) {
-        return !record.getDeleted()
-                && store.read(view -> {
-                    Head head = view.head(Key.of(record.getKv().getKey()));
-                    return head != null
-                            && head.modRevision() == record.getRevision()
-                            && head.version() == record.getKv().getVersion();
-                });
     }
 
     private long nextBridgeSub() {
@@ -155,27 +118,5 @@ final class Seed {
         writer.add(record);
         lastRevision = record.getRevision();
         nextSub = record.getSub() + 1;
-    }
-
-    /** Advances to a position, and returns the record there, if any. */
-    private static @Nullable SourceRecord seek(LocalHistory local, Revision at, Consumer<SourceRecord> skipped) {
-        while (true) {
-            SourceRecord record = local.nextUpTo(at.main(), at.sub());
-            if (record == null || (record.getRevision() == at.main() && record.getSub() == at.sub())) {
-                return record;
-            }
-            skipped.accept(record);
-        }
-    }
-
-    private static SourceRecord recordOf(Revision at, boolean tombstone, byte[] keyValue) throws IOException {
-        KeyValue change = KeyValue.parseFrom(keyValue);
-        if (change.getKey().isEmpty()
-                || (!tombstone && (change.getModRevision() != at.main() || change.getVersion() < 1))) {
-            throw new IOException("the source's snapshot has a corrupt record at revision " + at.main());
-        }
-        return tombstone
-                ? RecordWriter.delete(at.main(), at.sub(), change.getKey(), 0)
-                : RecordWriter.put(at.main(), at.sub(), change);
     }
 }

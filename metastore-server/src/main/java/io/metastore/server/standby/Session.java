@@ -4,7 +4,9 @@ import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.internal.remote.CallException;
+import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -24,13 +26,14 @@ final class Session {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration FENCE_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration DRAIN_TIME = Duration.ofSeconds(1);
     private static final String KEYS_TASK = "copy keys";
     private static final String AUTH_TASK = "copy users and roles";
 
     /** etcd sends AuthStatus through its Raft log. */
     private static final Duration AUTH_INTERVAL = Duration.ofSeconds(2);
 
-    /** An unstable connection must not make the source hash continuously. */
+    /** An unstable connection must not cause continuous comparisons. */
     private static final Duration FIRST_COMPARISON = Duration.ofSeconds(30);
 
     /** A periodic task pauses for at least this multiple of its duration, which bounds the load on the source. */
@@ -46,14 +49,16 @@ final class Session {
     private final Scope scope;
     private final Lag lag;
     private final LocalSpace space;
+    private final LocalFiles files;
     private final ThreadFactory threads;
     private final Duration verifyInterval;
     private final Queue<Thread> workers = new ConcurrentLinkedQueue<>();
     private final Map<String, String> problems = new ConcurrentHashMap<>();
     private final ReentrantLock periodicComparison = new ReentrantLock(true);
+    private final ReentrantLock promotion = new ReentrantLock(true);
     private volatile boolean seeding;
     private volatile boolean following;
-    private volatile boolean promoting;
+    private volatile Duration seedTime = Duration.ZERO;
     private volatile boolean awaitsFirstAuthCheck;
 
     Session(
@@ -61,7 +66,7 @@ final class Session {
             Source source,
             StepLog log,
             Lag lag,
-            LocalSpace space,
+            LocalFiles files,
             ThreadFactory threads,
             Duration verifyInterval) {
         this.state = state;
@@ -69,7 +74,8 @@ final class Session {
         this.scope = source.scope();
         this.log = log;
         this.lag = lag;
-        this.space = space;
+        this.files = files;
+        this.space = files.space();
         this.threads = threads;
         this.verifyInterval = verifyInterval;
         leases = new LeaseSync(state.leases(), log, space);
@@ -91,14 +97,19 @@ final class Session {
         return String.join("; ", problems.values());
     }
 
-    /** Runs a promotion, during which the source is not asked for a periodic hash. */
-    void promote(Scope waiting, Runnable promotion) {
-        promoting = true;
-        try {
-            waiting.locked(periodicComparison, promotion);
-        } finally {
-            promoting = false;
-        }
+    /** The time that it took to copy a snapshot; zero unless the session has completed one. */
+    Duration seedTime() {
+        return seedTime;
+    }
+
+    /** Runs a promotion, during which no periodic task compares the data or lifts a fence. */
+    void promote(Scope waiting, Runnable attempt) {
+        waiting.locked(
+                periodicComparison,
+                () -> waiting.locked(promotion, () -> {
+                    liftAbandonedFence();
+                    attempt.run();
+                }));
     }
 
     /** Blocks until the session fails and its threads have exited, and returns the failure. */
@@ -118,20 +129,18 @@ final class Session {
         }
     }
 
-    private void copy(boolean seeds) {
+    private void copy(boolean needsSnapshot) {
+        SourceInfo.requireSameCluster(source);
         log.commit(StandbyStep.newBuilder().setAttach(source.current().getClusterId()));
+        repeat(
+                "roll back an interrupted promotion",
+                Duration.ZERO,
+                FENCE_INTERVAL,
+                () -> scope.locked(promotion, this::liftAbandonedFence));
         try {
-            long local = state.store().currentRevision();
-            long remote = source.current().getRevision();
-            if (remote < local) {
-                throw StandbyException.diverged("it is at revision " + remote + ", and the standby at " + local);
-            }
-            lag.observe(remote);
-            if (seeds) {
-                seed();
-            }
-            RecordWriter writer = new RecordWriter(log, bytes -> awaitAdmission(bytes, () -> {}));
-            new EventCopier(state.store(), source, writer, lag, leases, this::startTasks).run(seeds);
+            follow(needsSnapshot);
+        } catch (IOException failure) {
+            throw StandbyException.of(failure);
         } catch (StandbyException failure) {
             if (failure.kind() == StandbyException.Kind.DIVERGED) {
                 log.commit(StandbyStep.newBuilder().setStop(failure.reason()));
@@ -140,26 +149,76 @@ final class Session {
         }
     }
 
+    private void follow(boolean needsSnapshot) throws IOException {
+        long local = state.store().currentRevision();
+        long remote = source.current().getRevision();
+        if (remote < local) {
+            throw StandbyException.diverged("it is at revision " + remote + ", and the standby at " + local);
+        }
+        lag.observe(remote);
+        boolean etcd = SourceInfo.isEtcd(source);
+        boolean seeds = needsSnapshot
+                || source.isCompacted(local)
+                || (etcd && Backlog.isTooLarge(state, source, remote - local));
+        // The watch starts first, so that the changes during a seed never become a backlog on the source.
+        try (SourceWatch watch = new SourceWatch(source, etcd, seeds ? 0 : local + 1, space)) {
+            spawn(() -> receive(watch));
+            watch.createdRevision();
+            if (seeds) {
+                seed();
+            } else if (!new Continuity(state).confirm(source)) {
+                throw StandbyException.needsSnapshot("the source has compacted revision " + local);
+            }
+            watch.requireOpen();
+            files.addresses().remember(true);
+            startTasks();
+            RecordWriter writer = new RecordWriter(log, bytes -> awaitAdmission(bytes, () -> {}));
+            new EventCopier(state.store().currentRevision(), source, watch, writer, leases).run();
+        }
+    }
+
+    /** A failed watch closes the session, but only after a seed in progress and a moment for the last events. */
+    private void receive(SourceWatch watch) {
+        StandbyException failure = watch.receive(lag::sourceRevision);
+        scope.until(() -> following);
+        long start = System.nanoTime();
+        scope.until(() -> watch.isDrained() || System.nanoTime() - start > DRAIN_TIME.toNanos());
+        scope.sleep(Scope.POLL);
+        throw failure;
+    }
+
     private void seed() {
         seeding = true;
+        long start = System.nanoTime();
         LOG.info("seeding standby from a snapshot revision={}", state.store().currentRevision());
-        space.withSnapshot(source, snapshot -> {
-            boolean first = Standby.isIncomplete(state);
-            // Replayed history creates provisional leases, and the task that removes them starts only after the seed.
-            RecordWriter writer =
-                    new RecordWriter(log, bytes -> awaitAdmission(bytes, () -> leases.removeRevoked(snapshot, first)));
-            Seed seed = new Seed(state, snapshot, writer, scope);
-            seed.requireSameHistory();
-            // Permissions must be in place before the keys that they protect.
-            auth.copy(snapshot);
-            leases.copy(snapshot, first);
-            seed.copyRecords();
-        });
+        space.withSnapshot(source, this::copySnapshot);
         log.commit(StandbyStep.newBuilder());
+        seedTime = Duration.ofNanos(System.nanoTime() - start);
         LOG.info(
                 "seeded standby revision={} compactRevision={}",
                 state.store().currentRevision(),
                 state.store().compactedRevision());
+    }
+
+    private void copySnapshot(EtcdSnapshotReader snapshot) throws IOException {
+        boolean first = Standby.isIncomplete(state);
+        // Replayed history creates provisional leases, and the task that removes them starts only after the seed.
+        RecordWriter writer =
+                new RecordWriter(log, bytes -> awaitAdmission(bytes, () -> leases.removeRevoked(snapshot, first)));
+        Seed seed = new Seed(state, snapshot, writer, scope);
+        if (!first) {
+            new Continuity(state).require(snapshot, scope);
+        }
+        if (seed.replacesData()) {
+            if (state.auth().state().lacksAdministrator()) {
+                auth.copy(snapshot); // otherwise nobody could read the saved state after a restore
+            }
+            files.previous().save(state, space, scope);
+        }
+        // Permissions must be in place before the keys that they protect.
+        auth.copy(snapshot);
+        leases.copy(snapshot, first);
+        seed.copyRecords();
     }
 
     private void awaitAdmission(long bytes, Runnable freeLeases) {
@@ -181,12 +240,21 @@ final class Session {
                 : space.shortage(bytes);
     }
 
-    private void requireNoFence() {
+    private void liftAbandonedFence() {
         Fence fence = new Fence(state.standby().getId());
         fence.inspect(source);
-        if (fence.mayBeRaised() && !promoting) {
-            throw new StandbyException(
-                    "it has fenced the source; repeat it, or run etcdctl alarm disarm on the source");
+        if (fence.mayBeRaised()) {
+            // Proves that no later leader raised these alarms, and that their promotions can no longer commit.
+            log.commit(StandbyStep.newBuilder());
+            fence.lift(source);
+            LOG.warn("rolled back an interrupted promotion, and lifted its fence on the source");
+        }
+    }
+
+    /** After a mismatch, the history may hold the last copy of a value. */
+    private void followCompaction() {
+        if (state.standby().getMismatchRevision() == 0) {
+            verifier.followCompaction(source);
         }
     }
 
@@ -195,13 +263,8 @@ final class Session {
         lag.open();
         spawn(() -> lag.probe(() -> source.current().getRevision()));
         repeat("copy leases", Duration.ZERO, POLL_INTERVAL, () -> leases.poll(source));
-        repeat("follow compactions", Duration.ZERO, POLL_INTERVAL, () -> verifier.followCompaction(source));
+        repeat("follow compactions", Duration.ZERO, POLL_INTERVAL, this::followCompaction);
         repeat("copy new leases", Duration.ZERO, Scope.POLL, () -> leases.queryNamed(source));
-        repeat("finish an interrupted promotion", Duration.ZERO, FENCE_INTERVAL, () -> {
-            if (!promoting) {
-                requireNoFence();
-            }
-        });
         awaitsFirstAuthCheck = true;
         repeat(AUTH_TASK, Duration.ZERO, AUTH_INTERVAL, () -> {
             auth.poll(source);

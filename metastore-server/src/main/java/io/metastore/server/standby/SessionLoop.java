@@ -38,7 +38,7 @@ final class SessionLoop implements AutoCloseable {
     private final Replica replica;
     private final StateMachine state;
     private final Lag lag;
-    private final LocalSpace space;
+    private final LocalFiles files;
     private final ThreadFactory threads;
     private final CallTimer timer;
     private final Thread thread;
@@ -52,12 +52,12 @@ final class SessionLoop implements AutoCloseable {
     private long needsSnapshotInTerm;
     private Duration seedPause = MIN_PAUSE;
 
-    SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalSpace space, ThreadFactory threads) {
+    SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalFiles files, ThreadFactory threads) {
         this.config = config;
         this.replica = replica;
         this.state = replica.state();
         this.lag = lag;
-        this.space = space;
+        this.files = files;
         this.threads = threads;
         timer = new CallTimer(threads);
         thread = threads.newThread(this::run);
@@ -154,7 +154,7 @@ final class SessionLoop implements AutoCloseable {
             if (source.current().getRevision() != revision) {
                 throw new StandbyException("the source takes writes again");
             }
-            HashComparison result = Verifier.compare(state.store(), source);
+            HashComparison result = Verifier.compareHashes(state.store(), source);
             lifetime.await(replica.proposer()
                             .submit(new Command.Standby(StandbyStep.newBuilder()
                                     .setComparison(result)
@@ -171,14 +171,13 @@ final class SessionLoop implements AutoCloseable {
     }
 
     /**
-     * Protects the copy when the source enables auth and locks the standby out. An error has no cluster ID, so another
-     * cluster at the source's address has the same effect. If no root user was copied, {@link Standby#start} can undo it.
+     * Protects the copy when the source enables auth and locks the standby out. If no root user was copied, {@link Standby#start} can undo it.
      */
     private void enableAuth(long term) {
         LOG.warn("enabling auth on the standby, because the source now requires credentials");
         StepLog log = logOf(term, new Scope(lifetime::check));
         log.commit(StandbyStep.newBuilder().setAttach(state.standby().getSourceClusterId()));
-        new AuthSync(state.auth(), log, space).enable();
+        new AuthSync(state.auth(), log, files.space()).enable();
     }
 
     private StepLog logOf(long term, Scope scope) {
@@ -204,25 +203,16 @@ final class SessionLoop implements AutoCloseable {
         pause = Comparators.min(pause.multipliedBy(2), MAX_PAUSE);
         try {
             StepLog log = logOf(term, scope);
-            Session started = new Session(state, connect(scope), log, lag, space, threads, config.verifyInterval());
+            Session started = new Session(state, connect(scope), log, lag, files, threads, config.verifyInterval());
             session = started;
+            long start = System.nanoTime();
             StandbyException ended = started.run(needsSnapshotInTerm == term);
             if (state.standby().getSeeds() > 0
                     && ended.isAccessDenied()
                     && !state.auth().state().enabled()) {
                 enableAuth(term);
             }
-            if (started.isSeeding() && ended.kind() != StandbyException.Kind.NEEDS_SNAPSHOT) {
-                // Each attempt makes the source send its whole database.
-                seedPause = Comparators.min(seedPause.multipliedBy(4), MAX_SEED_PAUSE);
-                pause = seedPause;
-            }
-            if (started.hasFollowed()) {
-                seedPause = MIN_PAUSE;
-                needsSnapshotInTerm = 0;
-                pause = MIN_PAUSE;
-                failure = null;
-            }
+            pace(started, ended, start);
             return ended;
         } catch (CallException | StandbyException | IllegalArgumentException unreachable) {
             return StandbyException.of(unreachable);
@@ -231,12 +221,28 @@ final class SessionLoop implements AutoCloseable {
         }
     }
 
+    /** Sets the pause before the next session. Each seed makes the source send its whole database. */
+    private void pace(Session closed, StandbyException reason, long startNanos) {
+        if (closed.hasFollowed() || !closed.seedTime().isZero()) {
+            seedPause = MIN_PAUSE;
+            needsSnapshotInTerm = 0;
+            failure = null;
+            // A standby that needs one snapshot after another spends at most half of its time on them.
+            Duration rest = reason.kind() == StandbyException.Kind.NEEDS_SNAPSHOT
+                    ? closed.seedTime().multipliedBy(2).minusNanos(System.nanoTime() - startNanos)
+                    : MIN_PAUSE;
+            pause = Comparators.max(MIN_PAUSE, Comparators.min(rest, MAX_SEED_PAUSE));
+        } else if (closed.isSeeding()) {
+            seedPause = Comparators.min(seedPause.multipliedBy(4), MAX_SEED_PAUSE);
+            pause = seedPause;
+        }
+    }
+
     private void record(StandbyException ended, long term) {
         StandbyException previous = failure;
         failure = ended;
         if (ended.kind() == StandbyException.Kind.NEEDS_SNAPSHOT) {
             needsSnapshotInTerm = term;
-            pause = MIN_PAUSE;
         }
         if (canFollow()
                 && lifetime.isOpen()

@@ -2,7 +2,6 @@ package io.metastore.server.standby;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -14,9 +13,6 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.ResponseHeader;
-import io.metastore.api.rpc.WatchGrpc;
-import io.metastore.api.rpc.WatchRequest;
-import io.metastore.api.rpc.WatchResponse;
 import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CallTimer;
 import io.metastore.internal.remote.ClientTls;
@@ -25,6 +21,7 @@ import io.metastore.internal.remote.FailoverRouter;
 import io.metastore.internal.remote.Headers;
 import io.metastore.internal.remote.Invoker;
 import io.metastore.internal.remote.Login;
+import io.metastore.internal.remote.Route;
 import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.server.config.StandbyConfig;
 import java.io.IOException;
@@ -80,19 +77,15 @@ final class Source implements AutoCloseable {
         Login login = loginOf(config);
         FailoverRouter router = FailoverRouter.start(endpoints, tlsOf(config), timer.executor());
         try {
-            Channel channel = awaitChannel(router, scope);
+            Route route = awaitRoute(router, scope);
             return new Source(
                     router,
-                    new Invoker(() -> () -> channel, timer, login, TIMEOUT),
+                    new Invoker(() -> route, timer, login, TIMEOUT).whileReceiving(),
                     scope,
                     new AtomicLong(clusterId),
                     new AtomicInteger());
         } catch (RuntimeException failure) {
             router.close();
-            if (router.hasMisconfiguredEndpoint()) {
-                // That member may be running, so a forced promotion must not consider the source lost.
-                throw CallException.unavailable(String.valueOf(failure.getMessage()), CallException.Stage.UNROUTABLE);
-            }
             throw failure;
         }
     }
@@ -123,11 +116,11 @@ final class Source implements AutoCloseable {
         }
     }
 
-    private static Channel awaitChannel(FailoverRouter router, Scope scope) {
+    private static Route awaitRoute(FailoverRouter router, Scope scope) {
         long start = System.nanoTime();
         while (true) {
             try {
-                return router.route().channel();
+                return router.route();
             } catch (CallException unreachable) {
                 if (unreachable.stage() != CallException.Stage.NOT_SENT
                         || System.nanoTime() - start > CONNECT_TIMEOUT.toNanos()) {
@@ -240,10 +233,14 @@ final class Source implements AutoCloseable {
         current();
     }
 
-    ClientCall<WatchRequest, WatchResponse> openWatch(ClientCall.Listener<WatchResponse> listener) {
+    /** For calls with another timeout or user. */
+    Invoker invoker() {
+        return invoker;
+    }
+
+    <Q, R> ClientCall<Q, R> open(MethodDescriptor<Q, R> method, CallOptions options, ClientCall.Listener<R> listener) {
         Metadata headers = Headers.of(scope.await(invoker.token()), true);
-        ClientCall<WatchRequest, WatchResponse> call =
-                invoker.router().route().channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        ClientCall<Q, R> call = invoker.router().route().channel().newCall(method, options);
         call.start(listener, headers);
         return call;
     }

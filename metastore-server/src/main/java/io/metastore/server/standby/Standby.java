@@ -14,6 +14,7 @@ import io.metastore.server.config.StandbyConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
+import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
@@ -22,6 +23,7 @@ import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -47,7 +49,8 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     private final Threads threads;
     private final String source;
     private final Lag lag;
-    private final LocalSpace space;
+    private final LocalFiles files;
+    private final PreviousStateQuery previousStates;
     private final Promoter promoter;
     private final LeaderCall reads;
     private final LeaderCall statuses;
@@ -60,8 +63,9 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
      *
      * @param promotions has one thread
      * @param replies continues linearizable reads
+     * @param disk lists files
      */
-    public record Threads(ThreadFactory sessions, Executor promotions, Executor replies) {}
+    public record Threads(ThreadFactory sessions, Executor promotions, Executor replies, Executor disk) {}
 
     public Standby(ServerConfig config, Replica replica, ClusterLimits limits, HeapSpaceGuard heap, Threads threads) {
         this.config = config;
@@ -72,11 +76,19 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 .map(standby -> String.join(",", standby.endpoints()))
                 .orElse("");
         lag = new Lag(state.store()::currentRevision);
-        space = new LocalSpace(state, config.dataDir(), heap, limits::maxLeases);
+        files = new LocalFiles(
+                new LocalSpace(
+                        state, config.dataDir(), heap, MemoryBudget.of(config).heapBytes(), limits::maxLeases),
+                new PreviousStates(config.dataDir(), config.name()),
+                new SourceAddresses(
+                        config.dataDir(),
+                        config.standby().map(StandbyConfig::endpoints).orElse(List.of())));
+        previousStates = new PreviousStateQuery(replica, files.previous(), threads.disk(), config.electionTimeout());
         promoter = new Promoter(
                 replica,
                 lag,
                 source,
+                files.addresses(),
                 config.standby()
                         .map(flags -> new SourceProbe(flags, threads.sessions()))
                         .orElse(null));
@@ -100,12 +112,13 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     /** Acts on {@code --standby-of}. Call it after the member has caught up, and before it serves clients. */
     public void start(Metrics metrics) throws StartException, IOException, InterruptedException {
         StandbyConfig flags = config.standby().orElse(null);
-        space.deleteLeftovers();
+        files.space().deleteLeftovers();
         if (flags == null && !isActive()) {
             return;
         }
-        StandbyMetrics.bind(
-                metrics, this::localStatus, () -> replica.raft().leadership().self());
+        StandbyMetrics.bind(metrics, this::localStatus, files.previous()::list, () -> replica.raft()
+                .leadership()
+                .self());
         if (flags == null) {
             LOG.warn(
                     "this cluster is a read-only standby, and cannot follow its source while this member leads: set --standby-of, or run metastore standby promote");
@@ -123,7 +136,8 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             }
             flags.key().ifPresent(SecretFiles::warnIfShared);
             begin();
-            SessionLoop started = new SessionLoop(flags, replica, lag, space, threads.sessions());
+            files.addresses().remember(isIncomplete(state));
+            SessionLoop started = new SessionLoop(flags, replica, lag, files, threads.sessions());
             loop = started;
             started.start();
         }
@@ -134,6 +148,11 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         if (!state.auth().state().lacksAdministrator()) {
             return;
         }
+        if (!config.auth().unlocksStandby()) {
+            LOG.warn(
+                    "auth is enabled and no user has the root role: set --standby-of, or, if the source is lost, --standby-disable-auth");
+            return;
+        }
         try {
             byte[] leader = statuses.call(new byte[0], config.requestTimeout()).get();
             if (!LeaderCall.parse(StandbyStatusResponse.parser(), leader)
@@ -142,7 +161,8 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 LOG.warn("auth stays enabled without a root user, because the leader runs with --standby-of");
                 return;
             }
-            LOG.warn("disabling auth on the standby, because no user has the root role and --standby-of is not set");
+            LOG.warn(
+                    "disabling auth on the standby, because no user has the root role and --standby-disable-auth is set");
             replica.proposer()
                     .submit(new Command.Standby(
                             StandbyStep.newBuilder().setUnlock(true).build()))
@@ -214,6 +234,15 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     }
 
     CompletableFuture<StandbyStatusResponse> status() {
+        if (!hasRole()) {
+            return leaderStatus();
+        }
+        return leaderStatus().thenCombine(previousStates.all(), (status, saved) -> status.toBuilder()
+                .addAllPreviousStates(saved)
+                .build());
+    }
+
+    private CompletableFuture<StandbyStatusResponse> leaderStatus() {
         if (!isActive()) {
             return CompletableFuture.completedFuture(localStatus());
         }

@@ -33,6 +33,10 @@ final class StandbyException extends RuntimeException {
         return new StandbyException(Kind.DIVERGED, "the source has gone back in time: " + evidence);
     }
 
+    static StandbyException needsSnapshot(String reason) {
+        return new StandbyException(Kind.NEEDS_SNAPSHOT, reason);
+    }
+
     static StandbyException of(Throwable failure) {
         if (failure instanceof StandbyException known) {
             return known;
@@ -51,12 +55,6 @@ final class StandbyException extends RuntimeException {
                 && (call.error() == EtcdError.USER_EMPTY
                         || call.error() == EtcdError.AUTH_FAILED
                         || call.error() == EtcdError.PERMISSION_DENIED);
-    }
-
-    /** Whether TLS settings or credential files prevent a connection, even to a running source. */
-    boolean isMisconfigured() {
-        return getCause() instanceof IllegalArgumentException
-                || (getCause() instanceof CallException call && call.stage() == CallException.Stage.UNROUTABLE);
     }
 
     Kind kind() {

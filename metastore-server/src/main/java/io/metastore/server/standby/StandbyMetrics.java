@@ -1,8 +1,10 @@
 package io.metastore.server.standby;
 
+import io.metastore.api.standby.PreviousState;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.api.standby.StandbyStatusResponse.State;
 import io.metastore.server.metrics.Metrics;
+import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -11,7 +13,11 @@ import java.util.function.Supplier;
 public final class StandbyMetrics {
     private StandbyMetrics() {}
 
-    public static void bind(Metrics metrics, Supplier<StandbyStatusResponse> status, BooleanSupplier leads) {
+    public static void bind(
+            Metrics metrics,
+            Supplier<StandbyStatusResponse> status,
+            Supplier<List<PreviousState>> previous,
+            BooleanSupplier leads) {
         metrics.gauge(
                 "metastore_standby_active",
                 "1 while the cluster is a read-only standby.",
@@ -30,16 +36,24 @@ public final class StandbyMetrics {
                 () -> leads.getAsBoolean() ? status.get().getLagMillis() / 1e3 : 0);
         metrics.gauge(
                 "metastore_standby_verified_revision",
-                "The latest revision whose hash matched the source's.",
+                "The latest revision at which all keys matched the source's.",
                 () -> status.get().getVerifiedRevision());
         metrics.gauge(
                 "metastore_standby_verified_timestamp_seconds",
-                "Unix time of the latest hash that matched the source's.",
+                "Unix time of the latest comparison that matched the source.",
                 () -> status.get().getVerifiedMillis() / 1e3);
         metrics.gauge(
                 "metastore_standby_mismatch",
                 "1 if the standby's data differs from the source's.",
                 () -> status.get().getMismatchRevision() == 0 ? 0 : 1);
+        metrics.gauge(
+                "metastore_standby_previous_state_timestamp_seconds",
+                "Unix time of the newest state that this member saved before a seed; 0 if it has none.",
+                () -> previous.get().stream()
+                                .mapToLong(PreviousState::getSavedMillis)
+                                .max()
+                                .orElse(0)
+                        / 1e3);
         metrics.counter(
                 "metastore_standby_seeds_total",
                 "Times that the cluster was seeded from a snapshot of the source.",

@@ -1,5 +1,7 @@
 package io.metastore.server.standby;
 
+import com.google.common.collect.ImmutableMap;
+import io.metastore.api.standby.PreviousState;
 import io.metastore.api.standby.PromoteResponse;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.server.json.JsonText;
@@ -36,15 +38,44 @@ final class StandbyReport {
         fields.put("seeds", status.getSeeds());
         fields.put("error", status.getError());
         if (json) {
+            fields.put(
+                    "previousStates",
+                    status.getPreviousStatesList().stream()
+                            .map(StandbyReport::fieldsOf)
+                            .toList());
             return jsonOf(fields);
         }
         return fields.entrySet().stream()
-                .filter(field -> !field.getValue().equals(""))
-                .map(field -> "%-19s %s"
-                        .formatted(
-                                field.getKey().replaceAll("(?=[A-Z])", " ").toLowerCase(Locale.ROOT) + ":",
-                                field.getValue()))
-                .collect(Collectors.joining("\n"));
+                        .filter(field -> !field.getValue().equals(""))
+                        .map(field -> "%-19s %s"
+                                .formatted(
+                                        field.getKey()
+                                                        .replaceAll("(?=[A-Z])", " ")
+                                                        .toLowerCase(Locale.ROOT) + ":",
+                                        field.getValue()))
+                        .collect(Collectors.joining("\n"))
+                + status.getPreviousStatesList().stream()
+                        .map(StandbyReport::lineOf)
+                        .collect(Collectors.joining());
+    }
+
+    private static String lineOf(PreviousState saved) {
+        return "\nprevious state:     " + saved.getPath() + " on " + saved.getMember() + ", saved at "
+                + Instant.ofEpochMilli(saved.getSavedMillis());
+    }
+
+    private static Map<String, Object> fieldsOf(PreviousState saved) {
+        return ImmutableMap.of(
+                "member",
+                saved.getMember(),
+                "path",
+                saved.getPath(),
+                "revision",
+                saved.getRevision(),
+                "savedAt",
+                Instant.ofEpochMilli(saved.getSavedMillis()).toString(),
+                "bytes",
+                saved.getBytes());
     }
 
     static String of(PromoteResponse promotion, boolean json) {

@@ -21,14 +21,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt at a planned promotion. Hashes and snapshots precede the fence. The revisions after the hash are checked as
+ * One attempt at a planned promotion. A full comparison precedes the fence. The revisions after it are checked as
  * they are applied, by a count of the keys, and by a hash after the promotion.
  */
 final class Switchover {
     private static final Logger LOG = LoggerFactory.getLogger(Switchover.class);
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration MAX_PAUSE = Duration.ofSeconds(8);
+    private static final Duration MIN_PAUSE_LIMIT = Duration.ofSeconds(8);
+    private static final Duration MAX_PAUSE_LIMIT = Duration.ofMinutes(1);
+
+    /** The pause may take this multiple of one commit on each cluster. */
+    private static final int PAUSE_COMMITS = 10;
+
     private static final Duration LIFT_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration QUIET_TIME = Duration.ofSeconds(2);
 
     /** The source is fenced once a round of catching up is this short, or after the last round. */
@@ -39,8 +45,6 @@ final class Switchover {
 
     private static final Duration LIFT_PAUSE = Duration.ofMillis(200);
     private static final int MAX_ROUNDS = 5;
-    /** An etcd member applies no writes while it hashes, which takes seconds per gigabyte. */
-    private static final long MAX_HASHED_BYTES = 32L << 20;
 
     private final Replica replica;
     private final StateMachine state;
@@ -80,11 +84,24 @@ final class Switchover {
         } finally {
             session.leases.queryKnownLeases(false);
         }
+        if (state.standby().getFenced()) {
+            seal();
+        }
         return PromoteResponse.newBuilder()
                 .setPauseMillis(
                         pauseStartNanos != 0 ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - pauseStartNanos) : 0)
                 .addAllNotes(notes)
                 .build();
+    }
+
+    private void seal() {
+        try (Source source = loop.connect(loop.lifetime().within(SEAL_TIMEOUT, "sealing the fence"))) {
+            source.current();
+            fence.seal(source);
+        } catch (RuntimeException failure) {
+            notes.add("The fence could not be sealed (" + failure.getMessage()
+                    + "), so start no older copy of this standby: it would lift the fence.");
+        }
     }
 
     private Session awaitSession(Duration timeout) {
@@ -107,16 +124,12 @@ final class Switchover {
         fence.requireNoOtherAlarm(source, fences);
         session.leases.queryKnownLeases(true);
         session.leases.refresh(source);
-        // An interrupted attempt has verified before it stopped the writes.
-        if (!fences || !fence.mayBeRaised()) {
-            session.auth.refresh(source);
-            if (fences && state.dbSizeInUse() > MAX_HASHED_BYTES && session.verifier.hasMatched()) {
-                notes.add("The hashes were last compared at revision "
-                        + state.standby().getVerifiedRevision()
-                        + ", because another hash would have stalled the source's writes.");
-            } else {
-                verify(session, source);
-            }
+        session.auth.refresh(source);
+        if (fences && session.verifier.hasMatchedRecently() && !Verifier.isSmall(source)) {
+            notes.add(
+                    "All keys were last compared at revision " + state.standby().getVerifiedRevision() + ".");
+        } else {
+            verify(session, source);
         }
         requireHealthy();
         long countStart = System.nanoTime();
@@ -172,8 +185,13 @@ final class Switchover {
     }
 
     private void takeOver(Session session, Source unlimited) {
+        long start = System.nanoTime();
+        fence.inspect(unlimited);
         session.log.commit(StandbyStep.newBuilder()); // without a quorum, leave the source alone
-        Source source = unlimited.in(unlimited.scope().within(MAX_PAUSE, "draining the source"));
+        Duration limit =
+                Comparators.max(MIN_PAUSE_LIMIT, Duration.ofNanos(PAUSE_COMMITS * (System.nanoTime() - start)));
+        Source source =
+                unlimited.in(unlimited.scope().within(Comparators.min(limit, MAX_PAUSE_LIMIT), "draining the source"));
         pauseStartNanos = System.nanoTime();
         // A deposed leader may still lift an earlier attempt's alarm, so never rely on that alone.
         if (fences || fence.mayBeRaised()) {
@@ -226,7 +244,8 @@ final class Switchover {
     private String rollBack(long term) {
         Scope scope = loop.lifetime().within(LIFT_TIMEOUT, "lifting the fence");
         String stillFenced =
-                ". The source may be fenced. Repeat the command, or, if this cluster is still a standby, run: " + undo;
+                ". The source may be fenced. Unless it was promoted, the standby lifts the fence when it reaches the source, as does: "
+                        + undo;
         try {
             // Proves that no later leader raised one of the alarms, and that no promotion is still in the log.
             scope.await(replica.proposer().submitAsLeader(new Command.NoOp(), term));

@@ -6,31 +6,38 @@ import io.metastore.api.rpc.HashKVResponse;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares HashKV with the source, and follows its compactions. The two exclude each other: the local hash uses the source's
- * compact revision, which is possible only while the standby has not compacted further. Thread-safe.
+ * Compares the standby with its source, and follows the source's compactions. A small store is compared by HashKV, which
+ * also covers history, and any other in {@link Pages}. Thread-safe.
  */
 final class Verifier {
     private static final Logger LOG = LoggerFactory.getLogger(Verifier.class);
     private static final int ATTEMPTS = 2;
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
-    private static final Duration SLOW_HASH = Duration.ofSeconds(1);
+    private static final Duration RECENT = Duration.ofMinutes(10);
+
+    /** An etcd member applies no writes while it hashes, which takes up to 30 ms per megabyte on a cold file. */
+    private static final long MAX_HASHED_BYTES = 8L << 20;
 
     private final MvccStore store;
     private final StepLog log;
+
+    /** The local hash uses the source's compact revision, so the standby must not compact further meanwhile. */
     private final ReentrantLock lock = new ReentrantLock(true);
-    private volatile boolean matched;
+
+    private volatile OptionalLong matchedNanos = OptionalLong.empty();
 
     Verifier(MvccStore store, StepLog log) {
         this.store = store;
         this.log = log;
     }
 
-    /** Does nothing during a comparison. No cheap call reports the compact revision, so this searches for it with empty reads. */
+    /** Does nothing during a hash. No cheap call reports the compact revision, so this searches for it with empty reads. */
     void followCompaction(Source source) {
         if (!lock.tryLock()) {
             return;
@@ -57,40 +64,45 @@ final class Verifier {
         }
     }
 
-    /** Compares the hashes, and commits the result. */
+    /** Compares all keys, and commits the result. Run one at a time. */
     void verify(Source source) {
-        source.scope().locked(lock, () -> {
-            matched = false; // also if the comparison fails
-            HashComparison result = compare(store, source);
-            for (int attempt = 1; !result.getEqual() && attempt < ATTEMPTS; attempt++) {
-                source.scope().sleep(RETRY_PAUSE);
-                result = compare(store, source);
-            }
-            log.commit(StandbyStep.newBuilder().setComparison(result));
-            matched = result.getEqual();
-
-            if (!result.getEqual()) {
-                LOG.error("standby differs from its source, raised alarm CORRUPT revision={}", result.getRevision());
-            }
-        });
-    }
-
-    /** Whether this session's latest comparison found equal hashes. */
-    boolean hasMatched() {
-        return matched;
-    }
-
-    static HashComparison compare(MvccStore store, Source source) {
-        source.current();
-        long start = System.nanoTime();
-        HashKVResponse theirs = source.hash();
-        Duration took = Duration.ofNanos(System.nanoTime() - start);
-        if (took.compareTo(SLOW_HASH) > 0) {
-            LOG.warn(
-                    "the source hashed slowly, and an etcd member stalls meanwhile: set --standby-of to a follower without clients millis={} sourceMember={}",
-                    took.toMillis(),
-                    Long.toHexString(theirs.getHeader().getMemberId()));
+        matchedNanos = OptionalLong.empty(); // also if the comparison fails
+        if (isSmall(source)) {
+            source.scope().locked(lock, () -> {
+                HashComparison result = compareHashes(store, source);
+                for (int attempt = 1; !result.getEqual() && attempt < ATTEMPTS; attempt++) {
+                    source.scope().sleep(RETRY_PAUSE);
+                    result = compareHashes(store, source);
+                }
+                commit(result);
+            });
+        } else {
+            commit(Pages.compare(store, source));
         }
+    }
+
+    private void commit(HashComparison result) {
+        log.commit(StandbyStep.newBuilder().setComparison(result));
+        if (result.getEqual()) {
+            matchedNanos = OptionalLong.of(System.nanoTime());
+        } else {
+            LOG.error("standby differs from its source, raised alarm CORRUPT revision={}", result.getRevision());
+        }
+    }
+
+    /** Whether this session's latest comparison is recent, and found no difference. */
+    boolean hasMatchedRecently() {
+        return matchedNanos.stream().anyMatch(at -> System.nanoTime() - at < RECENT.toNanos());
+    }
+
+    static boolean isSmall(Source source) {
+        return SourceInfo.bytesInUse(source) <= MAX_HASHED_BYTES;
+    }
+
+    /** Use it only on a source that is small or fenced. */
+    static HashComparison compareHashes(MvccStore store, Source source) {
+        source.current();
+        HashKVResponse theirs = source.hash();
         long revision = theirs.getHashRevision();
         if (theirs.getCompactRevision() < store.compactedRevision()) {
             throw new StandbyException(
@@ -112,6 +124,10 @@ final class Verifier {
                     Integer.toUnsignedString(theirs.getHash()),
                     Long.toHexString(theirs.getHeader().getMemberId()));
         }
+        return result(revision, equal);
+    }
+
+    static HashComparison result(long revision, boolean equal) {
         return HashComparison.newBuilder()
                 .setRevision(revision)
                 .setEqual(equal)

@@ -17,6 +17,7 @@ import io.metastore.server.metrics.binder.RaftMetrics;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.standby.StandbyMetrics;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
@@ -82,7 +83,7 @@ class MetricsReferenceTest {
 
     private static Scrape standby() {
         Metrics metrics = new Metrics();
-        StandbyMetrics.bind(metrics, StandbyStatusResponse::getDefaultInstance, () -> true);
+        StandbyMetrics.bind(metrics, StandbyStatusResponse::getDefaultInstance, List::of, () -> true);
         return Scrape.parse(metrics.text());
     }
 

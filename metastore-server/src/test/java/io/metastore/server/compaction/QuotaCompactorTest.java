@@ -1,17 +1,17 @@
 package io.metastore.server.compaction;
 
-import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class QuotaCompactorTest {
@@ -77,17 +77,17 @@ class QuotaCompactorTest {
     }
 
     @ParameterizedTest
-@CsvSource({"true,0", "true,40", "false,0", "false,40"})
-void keepsTheHistoryThatAPeerRetains(boolean diskFull, long limit) {
-store.diskFull = diskFull;
-store.alarm = true;
-store.peerLimit = limit;
-tickAt(diskFull ? 100 : 1000);
-assertThat(store.compacted).isEqualTo(limit);
-assertThat(store.alarm).isTrue();
-}
+    @CsvSource({"true,0", "true,40", "false,0", "false,40"})
+    void keepsTheHistoryThatAPeerRetains(boolean diskFull, long limit) {
+        store.diskFull = diskFull;
+        store.alarm = true;
+        store.peerLimit = limit;
+        tickAt(diskFull ? 100 : 1000);
+        assertThat(store.compacted).isEqualTo(limit);
+        assertThat(store.alarm).isTrue();
+    }
 
-private void tickAt(long revision) {
+    private void tickAt(long revision) {
         store.revision = revision;
         compactor.tick();
         while (!passes.isEmpty()) {
@@ -101,8 +101,8 @@ private void tickAt(long revision) {
         long revision;
         long compacted;
         long freed;
-long peerLimit = Long.MAX_VALUE;
-long knownLimit = Long.MAX_VALUE;
+        long peerLimit = Long.MAX_VALUE;
+        long knownLimit = Long.MAX_VALUE;
         boolean alarm;
         boolean diskFull;
         boolean quorum = true;
@@ -129,18 +129,18 @@ long knownLimit = Long.MAX_VALUE;
 
         @Override
         public long compactableRevision() {
-return Math.min(revision, knownLimit);
-}
+            return Math.min(revision, knownLimit);
+        }
 
-@Override
-public void refreshRetention() {
-knownLimit = peerLimit;
-}
+        @Override
+        public void refreshRetention() {
+            knownLimit = peerLimit;
+        }
 
-@Override
-public List<String> retainingMembers() {
-return List.of();
-}
+        @Override
+        public List<String> retainingMembers() {
+            return List.of();
+        }
 
         @Override
         public long compactedRevision() {

@@ -213,7 +213,7 @@ final class Client implements AutoCloseable {
             leases.put(lease.getID(), List.of(lease.getGrantedTTL(), Set.copyOf(lease.getKeysList())));
         }
         Path file = scratch.resolve("digest.db");
-        SnapshotDownload.save(invoker, file);
+        saveSnapshot(file);
         try (BoltFile snapshot = BoltFile.open(file)) {
             return List.of(
                     revision,
@@ -222,6 +222,10 @@ final class Client implements AutoCloseable {
                     leases,
                     new EtcdSnapshotReader(snapshot).auth());
         }
+    }
+
+    void saveSnapshot(Path file) throws Exception {
+        SnapshotDownload.save(invoker, file);
     }
 
     static PutRequest.Builder putOf(String key, String value) {

@@ -100,15 +100,14 @@ final class EmbeddedMembers implements Members {
 
     @Override
     public void start() {
-start(IntStream.range(0, peerUrls.size()));
-}
+        start(IntStream.range(0, peerUrls.size()));
+    }
 
-void start(IntStream members) {
+    void start(IntStream members) {
         String cluster = IntStream.range(0, peerUrls.size())
                 .mapToObj(i -> "m" + i + "=" + peerUrls.get(i))
                 .collect(Collectors.joining(","));
-        CompletableFuture.allOf(members
-                        .filter(i -> !running.containsKey(i))
+        CompletableFuture.allOf(members.filter(i -> !running.containsKey(i))
                         .mapToObj(i -> start(i, cluster))
                         .toArray(CompletableFuture[]::new))
                 .orTimeout(Client.BOUND.toSeconds(), TimeUnit.SECONDS)

@@ -23,6 +23,7 @@ import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,12 +31,14 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
@@ -118,21 +121,61 @@ class SeedTest {
         assertEqual();
     }
 
-    @Test
-    void refusesASnapshotOfAnotherHistory() throws Exception {
-        put("a", 1);
-        put("a", 2);
+    /** Each letter is a put of that key, and each capital a delete. */
+    @ParameterizedTest
+    @CsvSource({
+        "aa, abbbbb, 6, a superseded version is live",
+        "abc, aaaaaa, 6, more versions than revisions",
+        "aaa, abbBa, 6, the version went back",
+        "aAb, acCaa, 6, a deleted key continues",
+        "ab, baab, 5, another create revision",
+        "abc, abAd, 0, a delete instead of a put",
+        "abcc, adDac, 5, a change is missing",
+        "abc, dDce, 4, live keys are missing without a gap"
+    })
+    void refusesASnapshotOfAnotherHistory(String copied, String restored, long compacted, String evidence)
+            throws Exception {
+        write(copied);
         seed(Integer.MAX_VALUE);
         source.close();
         source = open(new MemoryEngine());
-        put("a", 1);
-        for (int i = 0; i < 5; i++) {
-            put("b", i);
+        write(restored);
+        if (compacted > 0) {
+            compactSource(compacted, true);
         }
-        compactSource(6, true);
 
-        assertThatThrownBy(() -> seed(command -> true)).hasMessageContaining("gone back in time");
-        assertThat(standby.store().currentRevision()).isEqualTo(3);
+        assertThatThrownBy(() -> seed(command -> true), evidence).hasMessageContaining("gone back in time");
+        assertThat(standby.store().currentRevision()).isEqualTo(copied.length() + 1);
+    }
+
+    private void write(String letters) {
+        letters.chars().forEach(letter -> {
+            String key = Character.toString(Character.toLowerCase(letter));
+            if (Character.isLowerCase(letter)) {
+                put(key, 1);
+            } else {
+                apply(
+                        source,
+                        new Command.DeleteRange(DeleteRangeRequest.newBuilder()
+                                .setKey(Client.bytes(key))
+                                .build()));
+            }
+        });
+    }
+
+    @Test
+    void keepsTheNewestPreviousStatesAndForAWeekTheOldest() throws Exception {
+        PreviousStates previous = new PreviousStates(directory, "m");
+        Runnable save = () -> {
+            put("a", 1);
+            previous.save(source, new LocalSpace(source, directory, null, 0, () -> 1), new Scope(() -> {}));
+        };
+        IntStream.range(0, 5).forEach(i -> save.run());
+        assertThat(previous.list()).extracting(saved -> saved.getRevision()).containsExactly(2L, 5L, 6L);
+
+        Files.setLastModifiedTime(Path.of(previous.list().get(0).getPath()), FileTime.fromMillis(1000));
+        save.run();
+        assertThat(previous.list()).extracting(saved -> saved.getRevision()).containsExactly(5L, 6L, 7L);
     }
 
     @Test
@@ -151,7 +194,7 @@ class SeedTest {
                     new Command.LeaseGrant(
                             LeaseGrantRequest.newBuilder().setID(id).setTTL(5).build()));
         }
-        LeaseSync leases = new LeaseSync(standby.leases(), null, new LocalSpace(standby, directory, null, () -> 2));
+        LeaseSync leases = new LeaseSync(standby.leases(), null, new LocalSpace(standby, directory, null, 0, () -> 2));
 
         try (BoltFile file = snapshotOf(source)) {
             assertThatThrownBy(() -> leases.copy(new EtcdSnapshotReader(file), true))
@@ -182,7 +225,7 @@ class SeedTest {
                         LeaseGrantRequest.newBuilder().setID(id).setTTL(5).build()));
         StepLog log = attach(command -> true, new Scope(() -> {}));
         try (BoltFile file = snapshotOf(source)) {
-            new LeaseSync(standby.leases(), log, new LocalSpace(standby, directory, null, () -> 1))
+            new LeaseSync(standby.leases(), log, new LocalSpace(standby, directory, null, 0, () -> 1))
                     .copy(new EtcdSnapshotReader(file), firstSeed);
         }
     }
@@ -252,7 +295,9 @@ class SeedTest {
         StepLog log = attach(commits, scope);
         try (BoltFile file = snapshotOf(source)) {
             Seed seed = new Seed(standby, new EtcdSnapshotReader(file), new RecordWriter(log, bytes -> {}), scope);
-            seed.requireSameHistory();
+            if (!Standby.isIncomplete(standby)) {
+                new Continuity(standby).require(new EtcdSnapshotReader(file), scope);
+            }
             seed.copyRecords();
         }
     }

@@ -116,14 +116,15 @@ class StandbyTest {
 
     @Test
     void largeStoreIsHashedAfterThePromotionInsteadOfBefore() {
-        follow();
-        for (int i = 0; i < 36; i++) {
+        for (int i = 0; i < 10; i++) {
             theirs.put("large" + i, "x".repeat(1 << 20));
         }
-        long revision = ours.revision();
+        standby.flags.remove(Flag.STANDBY_VERIFY_INTERVAL);
+        follow();
+        long revision = theirs.put("b", "1");
 
         assertThat(ours.command("promote", "--fence").text())
-                .contains("Promoted at revision " + revision, "another hash would have stalled");
+                .contains("Promoted at revision " + revision, "last compared at revision");
         ours.await(status -> status.getVerifiedRevision() == revision);
     }
 
@@ -139,9 +140,8 @@ class StandbyTest {
         assertThat(theirs.alarms()).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"promote --fence", "promote"})
-    void aFailedPromotionLiftsOnlyItsOwnFenceAndAnInterruptedOneResumes(String repeated) {
+    @Test
+    void theNextLeaderLiftsOnlyTheFenceOfAnInterruptedPromotion() {
         follow();
         standby.close();
         long earlierFence;
@@ -152,17 +152,74 @@ class StandbyTest {
         theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, 5);
         theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, earlierFence);
         standby.start();
-        ours.await(status -> status.getError().contains("has fenced the source"));
 
-        assertThat(ours.command("promote", "--fence").text()).contains("CORRUPT alarm for member 5", "was lifted");
+        Eventually.await(Client.BOUND, () -> "a rollback", () -> theirs.alarms().size() == 1);
+        assertPromotionFails("--fence", "CORRUPT alarm for member 5");
         assertThat(theirs.alarms()).extracting(AlarmMember::getMemberID).containsExactly(5L);
-        assertThat(ours.command("promote").text()).contains("another standby has taken over");
 
         theirs.disarm();
         theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, earlierFence);
-        assertThat(ours.command(repeated.split(" ")).text()).startsWith("Promoted at revision 2");
+        assertThat(ours.command("promote", "--fence").text()).startsWith("Promoted at revision 2");
         theirs.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, earlierFence);
         assertThatThrownBy(() -> theirs.put("b", "1")).hasMessage(EtcdError.CORRUPT.text());
+    }
+
+    @Test
+    void anOlderCopyOfAPromotedStandbyLeavesTheSourceFenced() throws Exception {
+        follow();
+        standby.close();
+        FileTrees.copy(standby.dataDir(0), directory.resolve("copy"));
+        follow();
+        assertThat(ours.command("promote", "--fence").exitCode()).isZero();
+        standby.close();
+        standby.flags.put(Flag.DATA_DIR, directory.resolve("copy").toString());
+        follow();
+
+        assertPromotionFails("--fence", "another standby has taken over");
+        assertThatThrownBy(() -> theirs.put("b", "1")).hasMessage(EtcdError.CORRUPT.text());
+    }
+
+    @Test
+    void aWrongOrMissingFlagDoesNotHideARunningSource() throws Exception {
+        follow();
+        for (String flag :
+                List.of(source.urls().get(0).replace("http:", "https:"), "http://127.0.0.1:" + FreePorts.next(), "")) {
+            standby.close();
+            standby.flags.put(Flag.STANDBY_OF, flag);
+            standby.start();
+            assertPromotionFails("--force", "accepts connections");
+        }
+        Files.delete(standby.dataDir(0).resolve("member/standby-source"));
+        assertPromotionFails("--force", "does not know its address");
+        assertThat(ours.command("promote", "--force", "--ignore-source").exitCode())
+                .isZero();
+    }
+
+    @Test
+    void seedsAgainOnlyAfterSavingItsStateAndEveryMemberListsTheFile() throws Exception {
+        standby.addMember();
+        follow();
+        standby.close();
+        theirs.put("b", "1");
+        theirs.compact(theirs.put("c", "1"));
+        List<Path> obstacles = List.of(
+                Files.createFile(standby.dataDir(0).resolve("member/standby-previous")),
+                Files.createFile(standby.dataDir(1).resolve("member/standby-previous")));
+        standby.start();
+        ours.await(status -> status.getError().contains("cannot save the standby's state"));
+        assertThat(ours.keys(true)).containsExactly("a");
+
+        for (Path obstacle : obstacles) {
+            Files.delete(obstacle);
+        }
+        ours.awaitVerified(4);
+        for (String url : standby.urls()) {
+            try (Client member = new Client(List.of(url))) {
+                member.await(status -> status.getPreviousStatesCount() > 0);
+            }
+        }
+        Eventually.answer(Client.BOUND, () -> assertThat(ours.command("status").text())
+                .contains("standby-previous/revision-2.db on m"));
     }
 
     @Test
@@ -230,6 +287,10 @@ class StandbyTest {
         standby.close();
         try (EmbeddedMembers other = new EmbeddedMembers(directory.resolve("other"), 1)) {
             other.start();
+            try (Client stranger = new Client(other.urls())) {
+                stranger.addUser("root", "another password", "root");
+                stranger.call(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+            }
             standby.following(other).start();
             ours.await(status ->
                     status.getState() == State.STOPPED && status.getError().contains("follows cluster"));
@@ -369,6 +430,10 @@ class StandbyTest {
         standby.close();
         standby.flags.remove(Flag.STANDBY_OF);
         standby.start();
+        awaitAuthEnabled();
+        standby.close();
+        standby.flags.put(Flag.STANDBY_DISABLE_AUTH, "true");
+        standby.start();
         if (copiedRoot) {
             awaitAuthEnabled();
         }
@@ -390,6 +455,7 @@ class StandbyTest {
 
         int follower = standby.leader() == 2 ? 1 : 2;
         standby.kill(follower);
+        standby.flags.put(Flag.STANDBY_DISABLE_AUTH, "true");
         standby.flags.remove(Flag.STANDBY_OF);
         standby.start();
 

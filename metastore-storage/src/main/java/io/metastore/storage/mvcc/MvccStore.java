@@ -118,9 +118,11 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
+     * Reads a chunk of another size.
+     *
      * @param maxBytes the chunk ends with the entry that reaches this size
      */
-    RangePage page(RangeQuery query, Key from, int maxKeys, long maxBytes) {
+    public RangePage page(RangeQuery query, Key from, int maxKeys, long maxBytes) {
         if (query.revision() <= 0) {
             throw new IllegalArgumentException("pages are read at a pinned revision: " + query);
         }

@@ -312,12 +312,12 @@ public final class WriteTxn implements ReadView {
     }
 
     /** Call it before adding a row about an unchanged key to {@link #batch}, so that any number of them fit the heap. */
-public void reserveRow(Key key) {
-stageIfFull();
-chunkBytes += CHANGE_BYTES + 8L * key.length();
-}
+    public void reserveRow(Key key) {
+        stageIfFull();
+        chunkBytes += CHANGE_BYTES + 8L * key.length();
+    }
 
-/** Whether the batch should be committed before further commands are applied. */
+    /** Whether the batch should be committed before further commands are applied. */
     public boolean isLarge() {
         return streamsChanges
                 || batch.bytes() > LARGE_BATCH_BYTES

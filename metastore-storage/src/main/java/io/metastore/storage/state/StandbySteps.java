@@ -163,9 +163,9 @@ final class StandbySteps {
         for (long id : update.getAbsentList()) {
             if (leases.existsNow(id) && !isInUse(id, update)) {
                 for (Key key : leases.scanKeysNow(id)) {
-keys.reserveRow(key);
-leases.detach(keys.batch(), id, key);
-}
+                    keys.reserveRow(key);
+                    leases.detach(keys.batch(), id, key);
+                }
                 leases.revoke(keys.batch(), id);
             }
         }

@@ -135,27 +135,32 @@ class StandbyStepsTest {
     }
 
     @Test
-void detachesTheKeysOfALargeLeaseInChunks() {
-SourceRecords.Builder keys = SourceRecords.newBuilder();
-for (int i = 0; i < 1000; i++) {
-keys.addRecords(put(i + "k".repeat(1000), 3, i, 3, 1, 9));
-}
-apply(next().setRecords(keys));
-machine.events.clear();
+    void detachesTheKeysOfALargeLeaseInChunks() {
+        SourceRecords.Builder keys = SourceRecords.newBuilder();
+        for (int i = 0; i < 1000; i++) {
+            keys.addRecords(put(i + "k".repeat(1000), 3, i, 3, 1, 9));
+        }
+        apply(next().setRecords(keys));
+        machine.events.clear();
 
-state.apply(new Command.Standby(next().setLeases(SourceLeases.newBuilder().addAbsent(9).setListedAfter(3)).build()), Machine.INDEX, Machine.TERM);
-assertThat(state.store().writer().batch().operations()).isLessThan(100);
-assertThat(state.leases().keysOf(9)).hasSize(1000);
-apply(next());
+        state.apply(
+                new Command.Standby(
+                        next().setLeases(SourceLeases.newBuilder().addAbsent(9).setListedAfter(3))
+                                .build()),
+                Machine.INDEX,
+                Machine.TERM);
+        assertThat(state.store().writer().batch().operations()).isLessThan(100);
+        assertThat(state.leases().keysOf(9)).hasSize(1000);
+        apply(next());
 
-assertThat(state.leases().all()).isEmpty();
-assertThat(state.leases().keysOf(9)).isEmpty();
-assertThat(state.store().liveKeys()).isEqualTo(1001);
-assertThat(machine.events).isEmpty();
-}
+        assertThat(state.leases().all()).isEmpty();
+        assertThat(state.leases().keysOf(9)).isEmpty();
+        assertThat(state.store().liveKeys()).isEqualTo(1001);
+        assertThat(machine.events).isEmpty();
+    }
 
-@Test
-void refusesToDecodeAStepOfALaterRelease() {
+    @Test
+    void refusesToDecodeAStepOfALaterRelease() {
         UnknownFieldSet unknown = UnknownFieldSet.newBuilder()
                 .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build();

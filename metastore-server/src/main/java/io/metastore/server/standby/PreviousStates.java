@@ -1,0 +1,113 @@
+package io.metastore.server.standby;
+
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import io.metastore.api.standby.PreviousState;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.Upload;
+import io.metastore.server.config.Version;
+import io.metastore.storage.backup.Backup;
+import io.metastore.storage.internal.Fsync;
+import io.metastore.storage.internal.OwnerOnly;
+import io.metastore.storage.state.StateMachine;
+import java.io.File;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The snapshots that a standby's leader saves before a seed replaces its data. A compacted source cannot prove that it
+ * deleted the keys that it lacks, so such a file may be their last copy. Thread-safe.
+ */
+final class PreviousStates {
+    private static final Logger LOG = LoggerFactory.getLogger(PreviousStates.class);
+    private static final Pattern NAME = Pattern.compile("revision-(\\d{1,19})\\.db");
+    private static final int MAX_FILES = 3;
+    private static final int CHUNK_BYTES = 256 << 10;
+
+    /** The oldest file is kept this long, so that a series of seeds cannot evict the state before the first. */
+    private static final Duration OLDEST_RETENTION = Duration.ofDays(7);
+
+    private final Path directory;
+    private final String member;
+
+    PreviousStates(Path dataDir, String member) {
+        this.directory = dataDir.toAbsolutePath().resolve("member").resolve("standby-previous");
+        this.member = member;
+    }
+
+    /** Returns once the state is durable. The file of an earlier attempt stays, because it has the older leases and users. */
+    void save(StateMachine state, LocalSpace space, Scope scope) {
+        Path file = directory.resolve("revision-" + state.store().currentRevision() + ".db");
+        try {
+            if (!Files.isRegularFile(file)) {
+                Files.createDirectories(directory, OwnerOnly.directory(directory));
+                Fsync.force(directory.resolveSibling("."));
+                Location.of(directory).deleteIncomplete();
+                try (Backup backup =
+                        state.backup(Version.storage(state.members().clusterVersion()))) {
+                    space.requireDisk(2 * backup.totalBytes());
+                    write(backup, file, scope);
+                }
+                LOG.warn("saved the standby's state before seeding again file={}", file);
+            }
+            prune();
+        } catch (IOException failure) {
+            throw new StandbyException("cannot save the standby's state before seeding again: " + failure);
+        }
+    }
+
+    /** This member's files, oldest first. It reads the directory, because the operator may delete them. */
+    List<PreviousState> list() {
+        List<PreviousState> states = new ArrayList<>();
+        for (File file : Objects.requireNonNullElse(directory.toFile().listFiles(), new File[0])) {
+            Matcher name = NAME.matcher(file.getName());
+            if (name.matches()) {
+                states.add(PreviousState.newBuilder()
+                        .setMember(member)
+                        .setPath(file.getPath())
+                        .setRevision(Long.parseUnsignedLong(name.group(1)))
+                        .setSavedMillis(file.lastModified())
+                        .setBytes(file.length())
+                        .build());
+            }
+        }
+        states.sort(Comparator.comparingLong(PreviousState::getRevision));
+        return states;
+    }
+
+    private static void write(Backup backup, Path file, Scope scope) throws IOException {
+        try (Upload out = Location.of(file).create(backup.totalBytes())) {
+            Hasher checksum = Hashing.sha256().newHasher();
+            byte[] chunk = new byte[CHUNK_BYTES];
+            for (int length = backup.read(chunk); length > 0; length = backup.read(chunk)) {
+                backup.pause();
+                scope.check();
+                checksum.putBytes(chunk, 0, length);
+                out.write(ByteBuffer.wrap(chunk, 0, length));
+            }
+            out.write(ByteBuffer.wrap(checksum.hash().asBytes()));
+            out.commit();
+        }
+    }
+
+    private void prune() throws IOException {
+        List<PreviousState> states = list();
+        while (states.size() > MAX_FILES) {
+            boolean expired = System.currentTimeMillis() - states.get(0).getSavedMillis() > OLDEST_RETENTION.toMillis();
+            Path file = Path.of(states.remove(expired ? 0 : 1).getPath());
+            Files.deleteIfExists(file);
+            LOG.info("deleted a previous state of the standby file={}", file);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.metastore.server.standby;
+
+import com.google.common.io.Closer;
+import io.metastore.internal.remote.Endpoint;
+import io.metastore.server.backup.store.Location;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Decides whether the source is lost. It probes with plain TCP, so that no TLS setting, credential or missing quorum can
+ * hide a server. It remembers the endpoints in a file, so that a missing or mistyped flag cannot either. Thread-safe.
+ */
+final class SourceAddresses {
+    /** Covers three lost SYN packets. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+    private final Path file;
+    private final List<String> configured;
+
+    SourceAddresses(Path dataDir, List<String> configured) {
+        this.file = dataDir.resolve("member").resolve("standby-source");
+        this.configured = configured;
+    }
+
+    /** Stores the configured endpoints. Unless {@code replace} is set, earlier ones take precedence. */
+    synchronized void remember(boolean replace) throws IOException {
+        List<String> stored = stored();
+        if (stored.isEmpty() || (replace && !stored.equals(configured))) {
+            Location.of(file).write((String.join("\n", configured) + "\n").getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Returns why the source may be running, or empty if every address refuses or ignores a connection. */
+    Optional<String> signOfLife(Scope scope) {
+        try (Closer sockets = Closer.create()) {
+            Set<String> urls = new LinkedHashSet<>(configured);
+            urls.addAll(stored());
+            if (urls.isEmpty()) {
+                return Optional.of("the leader runs without --standby-of, and does not know its address");
+            }
+            List<Attempt> attempts = new ArrayList<>();
+            for (String url : urls) {
+                Endpoint endpoint = Endpoint.parse(url, false);
+                for (InetAddress address : InetAddress.getAllByName(endpoint.host())) {
+                    SocketChannel socket = sockets.register(SocketChannel.open());
+                    socket.configureBlocking(false);
+                    attempts.add(new Attempt(url, new InetSocketAddress(address, endpoint.port()), socket));
+                }
+            }
+            return firstAccepted(attempts, scope).map(url -> url + " accepts connections");
+        } catch (IOException | IllegalArgumentException failure) {
+            return Optional.of("it cannot be probed: " + failure);
+        }
+    }
+
+    private static Optional<String> firstAccepted(List<Attempt> attempts, Scope scope) throws IOException {
+        for (long polls = TIMEOUT.dividedBy(Scope.POLL); polls > 0 && !attempts.isEmpty(); polls--) {
+            for (Attempt attempt : List.copyOf(attempts)) {
+                try {
+                    if (attempt.isAccepted()) {
+                        return Optional.of(attempt.url());
+                    }
+                } catch (ConnectException | NoRouteToHostException absent) {
+                    attempts.remove(attempt);
+                }
+            }
+            scope.sleep(Scope.POLL);
+        }
+        return Optional.empty();
+    }
+
+    private List<String> stored() throws IOException {
+        return Files.exists(file) ? Files.readAllLines(file, StandardCharsets.ISO_8859_1) : List.of();
+    }
+
+    private record Attempt(String url, InetSocketAddress address, SocketChannel socket) {
+        boolean isAccepted() throws IOException {
+            return socket.isConnectionPending() ? socket.finishConnect() : socket.connect(address);
+        }
+    }
+}

@@ -46,7 +46,9 @@ public final class ApiSignatures {
                 // A program that names a nested type also names the type around it.
                 pending.add(load(name).getNestHost().getName());
                 for (String fact : of(load(name))) {
-                    lines.add(name + " " + fact);
+                    if (!fact.contains(".internal.")) {
+                        lines.add(name + " " + fact);
+                    }
                     OWN_TYPE.matcher(fact).results().forEach(type -> pending.add(type.group()));
                 }
             }

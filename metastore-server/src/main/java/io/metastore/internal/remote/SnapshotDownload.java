@@ -6,35 +6,53 @@ import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.SnapshotResponse;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.internal.remote.CallException.Stage;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Saves a member's snapshot in etcd's format: the database, followed by its SHA-256. */
 public final class SnapshotDownload {
-    private final Invoker invoker;
+    public static final String PARTIAL_SUFFIX = ".part";
+
+    /** For this call, etcd 3.5 returns its internal auth errors. */
+    private static final Map<String, EtcdError> INTERNAL_ERRORS = Map.of(
+            "auth: invalid auth token", EtcdError.INVALID_AUTH_TOKEN,
+            "auth: revision in header is old", EtcdError.AUTH_OLD_REVISION,
+            "auth: user name is empty", EtcdError.USER_EMPTY,
+            "auth: permission denied", EtcdError.PERMISSION_DENIED);
+
+    private final Route route;
+    private final Duration maxSilence;
+    private final Consumer<SnapshotResponse> onChunk;
     /** Holds at most one chunk, and the final status. */
     private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
 
-    private SnapshotDownload(Invoker invoker) {
-        this.invoker = invoker;
+    private SnapshotDownload(Route route, Duration maxSilence, Consumer<SnapshotResponse> onChunk) {
+        this.route = route;
+        this.maxSilence = maxSilence;
+        this.onChunk = onChunk;
     }
 
     /**
@@ -43,16 +61,28 @@ public final class SnapshotDownload {
      * @throws CallException if the member fails or rejects the call
      */
     public static void save(Invoker invoker, Path file) throws IOException, InterruptedException {
+        save(invoker, file, invoker.timeout(), chunk -> {});
+    }
+
+    /** Waits up to {@code maxSilence} for each chunk, and passes it to {@code onChunk} once it is written. */
+    public static void save(Invoker invoker, Path file, Duration maxSilence, Consumer<SnapshotResponse> onChunk)
+            throws IOException, InterruptedException {
         if (Files.isDirectory(file)) {
             throw new IOException(file + " is a directory");
         }
         Path directory = requireNonNull(file.toAbsolutePath().getParent());
-        Path partial = Files.createTempFile(directory, "snapshot", ".part");
+        Path partial = Files.createTempFile(directory, file.getFileName() + ".", PARTIAL_SUFFIX);
         try {
-            try (FileOutputStream out = new FileOutputStream(partial.toFile())) {
-                new SnapshotDownload(invoker).fetch(out);
-                out.getFD().sync();
-            }
+            BlockingCall.invoke(invoker, (route, channel) -> {
+                try (FileChannel out =
+                        FileChannel.open(partial, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
+                    new SnapshotDownload(route, maxSilence, onChunk).fetch(channel, Channels.newOutputStream(out));
+                    out.force(true);
+                } catch (ClosedByInterruptException stopped) {
+                    throw new InterruptedException(stopped.toString());
+                }
+                return partial;
+            });
             Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(partial);
@@ -61,29 +91,21 @@ public final class SnapshotDownload {
         if (directory.getFileSystem().supportedFileAttributeViews().contains("posix") && Files.isReadable(directory)) {
             try (FileChannel entries = FileChannel.open(directory)) {
                 entries.force(true);
+            } catch (IOException failure) {
+                throw new IOException(file + " is complete, but may not survive a power failure: " + failure, failure);
             }
         }
     }
 
-    private void fetch(OutputStream out) throws IOException, InterruptedException {
-        String token;
-        try {
-            // Waits for a connection and renews an expired token.
-            invoker.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
-                    .get();
-            token = invoker.token().get();
-        } catch (ExecutionException failed) {
-            throw CallException.from(requireNonNull(failed.getCause()));
-        }
-        Route route = invoker.router().route();
+    private void fetch(Channel channel, OutputStream out) throws IOException, InterruptedException {
         ClientCall<SnapshotRequest, SnapshotResponse> call =
-                route.channel().newCall(MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT);
+                channel.newCall(MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(SnapshotResponse chunk) {
                         route.onResponse();
-                        received.add(chunk.getBlob());
+                        received.add(chunk);
                     }
 
                     @Override
@@ -91,7 +113,7 @@ public final class SnapshotDownload {
                         received.add(status);
                     }
                 },
-                Headers.of(token, false));
+                new Metadata());
         try {
             call.sendMessage(SnapshotRequest.getDefaultInstance());
             call.halfClose();
@@ -104,25 +126,31 @@ public final class SnapshotDownload {
     private void copy(ClientCall<?, ?> call, OutputStream out) throws IOException, InterruptedException {
         Hasher digest = Hashing.sha256().newHasher();
         ByteString last = ByteString.EMPTY;
-        for (ByteString chunk = next(call); chunk != null; chunk = next(call)) {
+        for (SnapshotResponse chunk = next(call); chunk != null; chunk = next(call)) {
             digest.putBytes(last.asReadOnlyByteBuffer());
-            chunk.writeTo(out);
-            last = chunk;
+            last = chunk.getBlob();
+            last.writeTo(out);
+            onChunk.accept(chunk);
         }
         if (!last.equals(ByteString.copyFrom(digest.hash().asBytes()))) {
             throw new IOException("the snapshot does not match its checksum");
         }
     }
 
-    private @Nullable ByteString next(ClientCall<?, ?> call) throws InterruptedException {
+    private @Nullable SnapshotResponse next(ClientCall<?, ?> call) throws InterruptedException {
         call.request(1);
-        Object next = received.poll(TimeUnit.NANOSECONDS.convert(invoker.timeout()), TimeUnit.NANOSECONDS);
+        Object next = received.poll(TimeUnit.NANOSECONDS.convert(maxSilence), TimeUnit.NANOSECONDS);
         if (next == null) {
-            throw CallException.unavailable(invoker.timeoutMessage(), Stage.SENT);
+            throw CallException.unavailable("no response within " + maxSilence.toMillis() + " ms", Stage.SENT);
         }
         if (next instanceof Status status && !status.isOk()) {
-            throw new CallException(status, Stage.SENT);
+            throw new CallException(withUsualText(status), Stage.SENT);
         }
-        return next instanceof ByteString chunk ? chunk : null;
+        return next instanceof SnapshotResponse chunk ? chunk : null;
+    }
+
+    private static Status withUsualText(Status status) {
+        EtcdError error = INTERNAL_ERRORS.get(String.valueOf(status.getDescription()));
+        return error == null ? status : status.withDescription(error.text());
     }
 }

@@ -68,8 +68,7 @@ public final class ChainVerifier {
         if (presented.length > MAX_CERTIFICATES) {
             throw rejection(leaf, "chain has more than " + MAX_CERTIFICATES + " certificates");
         }
-        checkValidity(leaf);
-        checkUsage(leaf, usage);
+        checkLeaf(leaf, usage);
         if (trusted.contains(leaf)) {
             checkExtensions(leaf);
             return;
@@ -90,6 +89,12 @@ public final class ChainVerifier {
         throw failure != null
                 ? failure
                 : rejection(leaf, "signed by unknown authority " + leaf.getIssuerX500Principal());
+    }
+
+    /** Checks the requirements that hold whichever CAs are trusted. */
+    public static void checkLeaf(X509Certificate leaf, Usage usage) throws CertificateException {
+        checkValidity(leaf);
+        checkUsage(leaf, usage);
     }
 
     private static void verifyAgainst(X509Certificate root, X509Certificate[] presented, Usage usage)

@@ -82,13 +82,16 @@ public final class SnapshotCommand {
         if (files.size() != 1) {
             throw new BadArguments("snapshot save expects one argument <filename>");
         }
-        ClusterClient client =
-                new ClusterClient(options, ConnectionOptions.variablesForOneMember(options, environment, err));
-        if (client.endpoints().size() > 1) {
-            throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]"
-                    .formatted(String.join(" ", client.endpoints())));
+        if (files.get(0).contains("://")) {
+            throw new BadArguments("snapshot save writes a local file, not the URL " + files.get(0));
         }
-        String version = new SnapshotSave(client, Progress.onTerminal(err)).to(Path.of(files.get(0)));
+        ConnectionOptions connection =
+                new ConnectionOptions(options, ConnectionOptions.variablesForOneMember(options, environment, err));
+        if (connection.endpoints().size() > 1) {
+            throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]"
+                    .formatted(String.join(" ", connection.endpoints())));
+        }
+        String version = new SnapshotSave(connection, Progress.onTerminal(err)).to(Path.of(files.get(0)));
         out.println("Snapshot saved at " + files.get(0));
         if (!version.isEmpty()) {
             out.println("Server version " + version);
@@ -149,7 +152,7 @@ public final class SnapshotCommand {
     }
 
     private static CommandSpec spec() {
-        CommandSpec save = ClusterClient.addOptions(
+        CommandSpec save = ConnectionOptions.addTo(
                 command("save", "Saves a snapshot of a running member to a file."),
                 "Client URL of the member; overrides all ETCDCTL_ variables.");
         CommandSpec status = command(

@@ -1,33 +1,30 @@
 package io.metastore.server.backup;
 
-import io.grpc.StatusRuntimeException;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.SnapshotResponse;
-import io.metastore.server.data.DataDirectory;
+import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.CommandClient;
+import io.metastore.internal.remote.SnapshotDownload;
+import io.metastore.server.config.ConnectionOptions;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Iterator;
-import java.util.Locale;
-import java.util.Set;
+import java.time.Duration;
+import java.util.regex.Pattern;
 
-/**
- * Saves a snapshot of a running MetaStore or etcd member to an owner-only file (etcd:
- * client/v3/snapshot/v3_snapshot.go). The file is renamed into place after fsync and checksum
- * verification.
- */
+/** {@code metastore snapshot save}: downloads a snapshot of a running MetaStore or etcd member, and shows the progress. */
 final class SnapshotSave {
-    private final ClusterClient client;
-    private final Progress progress;
+    /** A member may scan its whole store before the first chunk. The client's probes detect a dead member much sooner. */
+    private static final Duration MAX_SILENCE = Duration.ofHours(1);
 
-    SnapshotSave(ClusterClient client, Progress progress) {
-        this.client = client;
+    private final ConnectionOptions connection;
+    private final Progress progress;
+    private String version = "";
+    private long savedBytes;
+
+    SnapshotSave(ConnectionOptions connection, Progress progress) {
+        this.connection = connection;
         this.progress = progress;
     }
 
@@ -37,61 +34,46 @@ final class SnapshotSave {
      * @return the storage version of the database; empty for etcd before 3.6
      */
     String to(Path file) throws IOException {
-        Path part = file.resolveSibling(file.getFileName() + ".part");
-        try (client) {
-            Files.deleteIfExists(part); // left by an interrupted save
-            String version = fetch(MaintenanceGrpc.newBlockingStub(client.channel()), part);
-            SnapshotChecksum.check(part, progress);
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-            syncName(file);
+        Path directory = file.resolveSibling(".");
+        if (!Files.isDirectory(directory)) {
+            throw new IOException("the directory of " + file + " does not exist");
+        }
+        try (CommandClient client = connection.connect()) {
+            deleteKilledDownloads(directory, file);
+            SnapshotDownload.save(client.invoker(), file, MAX_SILENCE, this::onChunk);
             return version;
-        } catch (StatusRuntimeException refusal) {
-            throw client.explain(refusal);
+        } catch (CallException failure) {
+            throw new IOException(failure.getMessage(), failure);
+        } catch (AccessDeniedException denied) {
+            throw new IOException(denied.getFile() + ": permission denied", denied);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", interrupted);
         } finally {
             progress.end();
-            Files.deleteIfExists(part);
         }
     }
 
-    private static void syncName(Path file) throws IOException {
-        Path directory = file.toAbsolutePath().resolveSibling(".");
-        try {
-            if (Files.isReadable(directory)) { // a write-only directory cannot be opened
-                DataDirectory.force(directory);
+    private static void deleteKilledDownloads(Path directory, Path file) throws IOException {
+        if (!Files.isReadable(directory)) {
+            return;
+        }
+        String partial = Pattern.quote(String.valueOf(file.getFileName())) + "(\\.\\d+)?"
+                + Pattern.quote(SnapshotDownload.PARTIAL_SUFFIX);
+        try (DirectoryStream<Path> left = Files.newDirectoryStream(
+                directory, entry -> String.valueOf(entry.getFileName()).matches(partial))) {
+            for (Path entry : left) {
+                Files.deleteIfExists(entry);
             }
-        } catch (IOException failure) {
-            throw new IOException(
-                    "%s is complete, but may not survive a power failure: %s".formatted(file, failure), failure);
         }
     }
 
-    private String fetch(MaintenanceGrpc.MaintenanceBlockingStub member, Path part) throws IOException {
-        String version = "";
-        long size = 0;
-        try (FileChannel file = FileChannel.open(
-                part,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-            Iterator<SnapshotResponse> parts = member.snapshot(SnapshotRequest.getDefaultInstance());
-            while (parts.hasNext()) {
-                SnapshotResponse next = parts.next();
-                if (size == 0) {
-                    version = next.getVersion();
-                    progress.begin(
-                            "saving", next.getRemainingBytes() + next.getBlob().size());
-                }
-                ByteBuffer bytes = next.getBlob().asReadOnlyByteBuffer();
-                while (bytes.hasRemaining()) {
-                    file.write(bytes);
-                }
-                size += next.getBlob().size();
-                progress.at(size);
-            }
-            if (!SnapshotChecksum.isIn(size)) {
-                throw new IOException(String.format(Locale.ROOT, "sha256 checksum not found [bytes: %d]", size));
-            }
-            file.force(true);
+    private void onChunk(SnapshotResponse chunk) {
+        if (savedBytes == 0) {
+            version = chunk.getVersion();
+            progress.begin("saving", chunk.getRemainingBytes() + chunk.getBlob().size());
         }
-        return version;
+        savedBytes += chunk.getBlob().size();
+        progress.at(savedBytes);
     }
 }

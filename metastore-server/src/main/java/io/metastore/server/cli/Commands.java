@@ -140,7 +140,7 @@ public final class Commands {
 
     /** Keeps the log out of a subcommand's output. By default Logback writes every level to standard output. */
     private static void logToStandardError() {
-        LogSetup.untilConfigured();
+        LogSetup.forSubcommand();
     }
 
     private static void logSettings(Logger log, Options options, ServerConfig config) {

@@ -1,8 +1,12 @@
 package io.metastore.server.cluster;
 
 import io.metastore.api.peer.MembersResponse;
+import io.metastore.internal.tls.ChainVerifier;
+import io.metastore.internal.tls.Pem;
+import io.metastore.internal.tls.TlsFiles;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.value.UrlEquivalence;
 import io.metastore.server.data.DataDirectory;
@@ -11,14 +15,19 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.dns.Resolver;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerDiscovery;
+import io.metastore.server.tls.CertificateFiles;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
+import java.io.IOException;
 import java.net.URI;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +70,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         Bootstrap found;
         try {
             if (config.joinExisting()) {
+                requireServerCertificate(config.peers());
                 found = joining(cluster, cluster.requireMember(config.name()), dialer);
             } else {
                 List<URI> mine = cluster.requireFounder(config.name(), config.advertisePeerUrls());
@@ -170,9 +180,26 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                 : List.of();
     }
 
+    /** Peers connect back to a joining member. It would wait forever if they all rejected its certificate. */
+    private static void requireServerCertificate(PeerDoor peers) throws StartException {
+        CertificateFiles files = peers.tls().server();
+        if (files == null
+                || peers.urls().stream().anyMatch(url -> url.getScheme().equals("http"))) {
+            return;
+        }
+        try {
+            ChainVerifier.checkLeaf(
+                    Pem.certificates(TlsFiles.bytes(files.certificate()))[0], ChainVerifier.Usage.SERVER);
+        } catch (IOException | CertificateException unusable) {
+            throw new StartException(
+                    "peers would reject the TLS certificate in --peer-cert-file: " + unusable.getMessage(), unusable);
+        }
+    }
+
     private static Bootstrap joining(InitialCluster configured, List<URI> mine, PeerDialer dialer)
             throws StartException {
         int expected = configured.peerUrlsByName().size();
+        Set<String> failures = new LinkedHashSet<>();
         MembersResponse cluster;
         try {
             cluster = PeerDiscovery.askUntil(
@@ -182,10 +209,12 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                                     && find(mine, response)
                                             .filter(known -> !hasRun(known))
                                             .isPresent(),
-                            JOIN_TIMEOUT)
+                            JOIN_TIMEOUT,
+                            failures::add)
                     .orElseThrow(() -> new StartException(
                             "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
-                                    + " the given URLs"));
+                                    + " the given URLs"
+                                    + (failures.isEmpty() ? "" : ": " + String.join("; ", failures))));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartException("interrupted while fetching the cluster's member list", e);

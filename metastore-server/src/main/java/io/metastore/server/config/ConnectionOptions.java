@@ -1,16 +1,22 @@
 package io.metastore.server.config;
 
 import com.google.common.base.Splitter;
+import io.metastore.internal.remote.ClientTls;
+import io.metastore.internal.remote.CommandClient;
+import io.metastore.internal.remote.Endpoint;
+import io.metastore.internal.remote.Login;
+import io.metastore.internal.tls.ClientFiles;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import java.io.File;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -22,6 +28,7 @@ import picocli.CommandLine.ParseResult;
  */
 public final class ConnectionOptions {
     private static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
+    private static final String ENDPOINTS_VARIABLE = "ETCDCTL_ENDPOINTS";
     private static final String SKIP_VERIFY = "insecure-skip-tls-verify";
     /** The spellings that Go's strconv.ParseBool accepts. */
     private static final Set<String> TRUE = Set.of("1", "t", "T", "true", "True", "TRUE");
@@ -34,11 +41,12 @@ public final class ConnectionOptions {
     /**
      * Reads the options that {@link #addTo} declared.
      *
-     * @throws CommandLine.ParameterException if the user has no password
+     * @throws CommandLine.ParameterException if the user has no password, or the endpoint list is empty
      */
     public ConnectionOptions(ParseResult flags, Map<String, String> environment) {
         this.flags = flags;
         this.environment = environment;
+        rejectUnintendedDefault(flags, environment);
         String login = setting("user");
         int colon = login.indexOf(':');
         boolean inUserFlag = colon >= 0 && hasFlag("user");
@@ -49,29 +57,50 @@ public final class ConnectionOptions {
             user = login.substring(0, colon);
             password = login.substring(colon + 1);
         } else {
-            throw new CommandLine.ParameterException(
-                    flags.commandSpec().commandLine(),
-                    "a password is required: use --user name:password or --password");
+            throw invalid(flags, "a password is required: use --user name:password or --password");
         }
     }
 
     /**
-     * The variables that apply to a command for one member: all if ETCDCTL_ENDPOINTS selects that member, and otherwise
+     * The variables that apply to a command for one member: all if ETCDCTL_ENDPOINTS selects the cluster, and otherwise
      * none. Earlier releases ignored them, so a script may run with variables that describe another server.
      */
     public static Map<String, String> variablesForOneMember(
             ParseResult flags, Map<String, String> environment, PrintStream err) {
-        String endpoints = environment.getOrDefault("ETCDCTL_ENDPOINTS", "");
+        rejectUnintendedDefault(flags, environment);
+        String endpoints = environment.getOrDefault(ENDPOINTS_VARIABLE, "");
         if (flags.hasMatchedOption("--endpoints") || endpoints.isEmpty()) {
             return Map.of();
         }
-        if (endpoints.contains(",")) {
-            err.println("Warning: ETCDCTL_ENDPOINTS lists several members; ignoring the ETCDCTL_ variables and using "
-                    + DEFAULT_ENDPOINT);
-            return Map.of();
+        if (!endpoints.contains("@")) { // never print a password
+            err.println("Using " + endpoints + " from " + ENDPOINTS_VARIABLE);
         }
-        err.println("Using " + endpoints + " from ETCDCTL_ENDPOINTS");
         return environment;
+    }
+
+    /** Another cluster may listen on the default endpoint, so it applies only if the user has not tried to name one. */
+    private static void rejectUnintendedDefault(ParseResult flags, Map<String, String> environment) {
+        boolean hasFlag = flags.hasMatchedOption("--endpoints");
+        String listed = flags.matchedOptionValue("--endpoints", environment.getOrDefault(ENDPOINTS_VARIABLE, ""));
+        if (hasFlag || !listed.isEmpty()) {
+            if (split(listed).isEmpty()) {
+                throw invalid(flags, (hasFlag ? "--endpoints" : ENDPOINTS_VARIABLE) + " names no endpoint");
+            }
+            return;
+        }
+        for (String variable : List.of("ETCDCTL_ENDPOINT", "ETCDCTL_DISCOVERY_SRV")) {
+            if (!environment.getOrDefault(variable, "").isEmpty()) {
+                throw invalid(flags, variable + " is not supported: use --endpoints or " + ENDPOINTS_VARIABLE);
+            }
+        }
+    }
+
+    private static CommandLine.ParameterException invalid(ParseResult flags, String message) {
+        return new CommandLine.ParameterException(flags.commandSpec().commandLine(), message);
+    }
+
+    private static List<String> split(String list) {
+        return Splitter.on(',').trimResults().omitEmptyStrings().splitToList(list);
     }
 
     /** Declares the options. */
@@ -93,7 +122,7 @@ public final class ConnectionOptions {
 
     /** At least one endpoint, each as the user wrote it. */
     public List<String> endpoints() {
-        return Splitter.on(',').trimResults().splitToList(isSet("endpoints") ? setting("endpoints") : DEFAULT_ENDPOINT);
+        return split(isSet("endpoints") ? setting("endpoints") : DEFAULT_ENDPOINT);
     }
 
     /** The endpoint with a lower-case scheme. If it has none, any TLS option selects https, as in etcdctl. */
@@ -125,18 +154,43 @@ public final class ConnectionOptions {
      */
     public SslContext tls(SslContextBuilder builder) throws SSLException {
         try {
-            if (skipsVerification()) {
-                builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-            } else if (isSet("cacert")) {
-                builder.trustManager(new File(setting("cacert")));
-            }
-            if (isSet("cert")) {
-                builder.keyManager(new File(setting("cert")), new File(setting("key")));
-            }
-            return builder.build();
+            return tlsFiles().load(() -> builder).current();
         } catch (IllegalArgumentException unusable) {
             throw new IllegalArgumentException("--cacert, --cert or --key: " + unusable.getMessage(), unusable);
         }
+    }
+
+    /**
+     * Connects to the first endpoint that responds. For MetaStore's own subcommands, because the result is not API.
+     *
+     * @throws IOException if an endpoint or a TLS file is invalid, or no member responds
+     */
+    public CommandClient connect() throws IOException {
+        try {
+            return CommandClient.connect(
+                    parsedEndpoints(), ClientTls.ofPem(tlsFiles()), user.isEmpty() ? null : new Login(user, password));
+        } catch (IllegalArgumentException unusable) {
+            throw new IOException("--cacert, --cert or --key: " + unusable.getMessage(), unusable);
+        }
+    }
+
+    private List<Endpoint> parsedEndpoints() throws IOException {
+        try {
+            Endpoint.parseList(String.join(",", endpoints()), false); // quotes an invalid endpoint as it was typed
+            return endpoints().stream()
+                    .map(endpoint -> Endpoint.parse(urlOf(endpoint), false))
+                    .toList();
+        } catch (IllegalArgumentException malformed) {
+            throw new IOException("invalid client URL: " + malformed.getMessage(), malformed);
+        }
+    }
+
+    private ClientFiles tlsFiles() {
+        return new ClientFiles(path("cacert"), path("cert"), isSet("cert") ? path("key") : null, !skipsVerification());
+    }
+
+    private @Nullable Path path(String name) {
+        return isSet(name) ? Path.of(setting(name)) : null;
     }
 
     /** The variable does not override an explicit {@code --cacert}. */

@@ -54,6 +54,12 @@ public final class LogSetup {
         }
     }
 
+    /** Omits the log of connection attempts, because a subcommand prints its own error. */
+    public static void forSubcommand() {
+        untilConfigured();
+        ((Logger) LoggerFactory.getLogger("io.metastore.internal.remote")).setLevel(Level.ERROR);
+    }
+
     /**
      * Applies the logging configuration.
      * @throws IOException if a file is not writable; logging is then unchanged

@@ -1,5 +1,6 @@
 package io.metastore.server.peer;
 
+import com.google.common.base.Throwables;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -10,6 +11,7 @@ import io.metastore.server.config.value.HostPort;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
 import java.net.Socket;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -20,7 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +51,7 @@ public final class PeerDiscovery {
      * The first response of a member that knows the cluster's members; empty if there is none. Blocks for some seconds.
      */
     public static Optional<MembersResponse> askAny(PeerDialer dialer, List<URI> urls) {
-        return queryEach(dialer, urls, answer -> true, TIMEOUT);
+        return queryEach(dialer, urls, answer -> true, TIMEOUT, failure -> {});
     }
 
     /**
@@ -59,9 +63,20 @@ public final class PeerDiscovery {
     public static Optional<MembersResponse> askUntil(
             PeerDialer dialer, List<URI> urls, Predicate<MembersResponse> upToDate, Duration retryTimeout)
             throws InterruptedException {
+        return askUntil(dialer, urls, upToDate, retryTimeout, failure -> {});
+    }
+
+    /** Also passes the reason for each failed query to {@code failures}. */
+    public static Optional<MembersResponse> askUntil(
+            PeerDialer dialer,
+            List<URI> urls,
+            Predicate<MembersResponse> upToDate,
+            Duration retryTimeout,
+            Consumer<String> failures)
+            throws InterruptedException {
         long giveUp = System.nanoTime() + retryTimeout.toNanos();
         while (true) {
-            Optional<MembersResponse> answer = queryEach(dialer, urls, upToDate, NEEDED_TIMEOUT);
+            Optional<MembersResponse> answer = queryEach(dialer, urls, upToDate, NEEDED_TIMEOUT, failures);
             if (answer.isEmpty() || upToDate.test(answer.get()) || System.nanoTime() - giveUp >= 0) {
                 return answer;
             }
@@ -75,7 +90,7 @@ public final class PeerDiscovery {
         Optional<MembersResponse> response = askAny(dialer, List.of(url));
         boolean timedOut = response.isEmpty() && System.nanoTime() - start >= TIMEOUT.toNanos();
         return timedOut && HostPort.of(url).filter(PeerDiscovery::isListening).isPresent()
-                ? queryEach(dialer, List.of(url), any -> true, NEEDED_TIMEOUT)
+                ? queryEach(dialer, List.of(url), any -> true, NEEDED_TIMEOUT, failure -> {})
                 : response;
     }
 
@@ -90,7 +105,11 @@ public final class PeerDiscovery {
 
     /** The first wanted response, or the last if none is. */
     private static Optional<MembersResponse> queryEach(
-            PeerDialer dialer, List<URI> urls, Predicate<MembersResponse> wanted, Duration timeout) {
+            PeerDialer dialer,
+            List<URI> urls,
+            Predicate<MembersResponse> wanted,
+            Duration timeout,
+            Consumer<String> failures) {
         Optional<MembersResponse> last = Optional.empty();
         for (URI url : urls) {
             try {
@@ -104,12 +123,33 @@ public final class PeerDiscovery {
                 }
             } catch (StatusRuntimeException | ExecutionException | TimeoutException | IOException failure) {
                 LOG.debug("cannot fetch the member list url={}", url, failure);
+                failures.accept(describe(url, failure));
             } catch (InterruptedException interrupted) {
                 Thread.currentThread().interrupt();
                 break;
             }
         }
         return last;
+    }
+
+    private static String describe(URI url, Exception failure) {
+        if (failure instanceof TimeoutException) {
+            return url + ": no response";
+        }
+        List<Throwable> causes = Throwables.getCausalChain(failure);
+        String reason = PeerStateLog.causeOf(Status.fromThrowable(failure));
+        if (causes.stream().anyMatch(SSLException.class::isInstance)) {
+            return "TLS handshake with " + url + " failed: " + reason;
+        }
+        boolean connected = causes.stream()
+                .noneMatch(cause -> cause instanceof ConnectException
+                        || cause instanceof NoRouteToHostException
+                        || cause instanceof UnknownHostException);
+        // A peer checks a certificate's names after the handshake, and then closes the connection without an alert.
+        String hint = "https".equals(url.getScheme())
+                ? " (the peer may have rejected this member's TLS certificate; see its log)"
+                : " (the peer may require TLS)";
+        return url + ": " + reason + (connected ? hint : "");
     }
 
     private static MembersResponse fetch(PeerDialer dialer, URI url, Duration timeout, int attempts)

@@ -2,7 +2,6 @@ package io.metastore.server.standby;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
 import io.metastore.api.standby.PromoteRequest;
 import io.metastore.api.standby.PromoteResponse;
@@ -10,7 +9,8 @@ import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.api.standby.StandbyStatusRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.internal.remote.CallException;
-import io.metastore.server.backup.ClusterClient;
+import io.metastore.internal.remote.CommandClient;
+import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.config.value.GoDuration;
 import java.io.IOException;
@@ -60,35 +60,34 @@ public final class StandbyCommand {
                 "--write-out: expected text or json, found " + format);
         boolean json = format.equals("json");
         PromoteRequest promotion = command.commandSpec().name().equals("promote") ? promotionOf(command) : null;
-        try (ClusterClient client = new ClusterClient(command, System.getenv())) {
+        try (CommandClient client = new ConnectionOptions(command, System.getenv()).connect()) {
             try {
                 return promotion == null
                         ? StandbyReport.of(status(client), json)
                         : StandbyReport.of(promote(client, promotion), json);
-            } catch (StatusRuntimeException failure) {
-                if (failure.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+            } catch (CallException failure) {
+                if (failure.status().getCode() == Status.Code.UNIMPLEMENTED) {
                     throw new IOException(
                             "this server has no standby service: --endpoints must name the standby, not its source",
                             failure);
                 }
-                boolean unknown = promotion != null
-                        && CallException.from(failure).isTransient()
-                        && !ClusterClient.is(failure, EtcdError.STANDBY_NOT_SEEDED);
+                boolean unknown =
+                        promotion != null && failure.isTransient() && failure.error() != EtcdError.STANDBY_NOT_SEEDED;
                 String advice = unknown
                         ? ". The outcome is unknown, and --fence may have fenced the source. Repeat the command"
                         : "";
-                throw new IOException(client.explain(failure).getMessage() + advice, failure);
+                throw new IOException(failure.getMessage() + advice, failure);
             }
         }
     }
 
-    private static StandbyStatusResponse status(ClusterClient client) throws IOException {
+    private static StandbyStatusResponse status(CommandClient client) throws IOException {
         return client.call(channel -> StandbyGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
                 .status(StandbyStatusRequest.getDefaultInstance()));
     }
 
-    private static PromoteResponse promote(ClusterClient client, PromoteRequest request) throws IOException {
+    private static PromoteResponse promote(CommandClient client, PromoteRequest request) throws IOException {
         Deadline deadline = Deadline.after(request.getTimeoutMillis(), TimeUnit.MILLISECONDS);
         PromoteResponse response = client.call(channel -> StandbyGrpc.newBlockingStub(channel)
                 .withDeadline(deadline.offset(Standby.PROMOTION_GRACE.toSeconds(), TimeUnit.SECONDS))
@@ -154,7 +153,7 @@ public final class StandbyCommand {
     private static CommandSpec subcommand(String description) {
         CommandSpec spec = CommandSpec.create();
         spec.usageMessage().description(description);
-        return ClusterClient.addOptions(spec, "Client URLs of the standby.")
+        return ConnectionOptions.addTo(spec, "Client URLs of the standby.")
                 .addOption(option(String.class, "Output format: 'text' or 'json'.", "--write-out", "-w"))
                 .addOption(Subcommands.helpOption());
     }

@@ -1,7 +1,7 @@
 package io.metastore.server.backup.continuous;
 
-import io.grpc.StatusRuntimeException;
-import io.metastore.server.backup.ClusterClient;
+import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.CommandClient;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.RestoreOptions;
 import io.metastore.server.backup.StorageOptions;
@@ -9,6 +9,7 @@ import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.undo.Undo;
 import io.metastore.server.backup.undo.UndoPlan;
 import io.metastore.server.config.ConfigException;
+import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.StartException;
@@ -151,14 +152,14 @@ public final class BackupCommand {
         }
         String prefix = options.matchedOptionValue("--prefix", "");
         UndoPlanner planner = new UndoPlanner(revision, KeyRange.ofPrefix(Key.of(prefix)), tempDir(), progress);
-        ClusterClient client = new ClusterClient(options, System.getenv());
+        CommandClient client = new ConnectionOptions(options, System.getenv()).connect();
         try (client) {
             Undo undo = new Undo(client, options.matchedOptionValue("--apply", false), out, progress, this::warn);
             try (UndoPlan plan = reader().read(planner::plan)) {
                 undo.run(plan, options.matchedOptionValue("--skip-cluster-check", false));
             }
-        } catch (StatusRuntimeException failure) {
-            throw client.explain(failure);
+        } catch (CallException failure) {
+            throw new IOException(failure.getMessage(), failure);
         }
     }
 
@@ -285,7 +286,7 @@ public final class BackupCommand {
     }
 
     private static CommandSpec undoSpec() {
-        return ClusterClient.addOptions(
+        return ConnectionOptions.addTo(
                         command("Reverses one revision on a live cluster."), "Client URLs of the cluster.")
                 .addOption(option("--revision", Long.class, "<n>", "The revision to reverse.")
                         .required(true)

@@ -1,22 +1,19 @@
 package io.metastore.server.backup.undo;
 
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
-import io.metastore.server.backup.ClusterClient;
+import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.CommandClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** Runs independent transactions in as few requests as the cluster's limits allow. */
-record GuardedTxns(ClusterClient client) {
-    static final long TIMEOUT_SECONDS = 30;
-
+record GuardedTxns(CommandClient client) {
     enum Result {
         SUCCEEDED,
         FAILED,
@@ -37,7 +34,7 @@ record GuardedTxns(ClusterClient client) {
             return send(all.build()).getResponsesList().stream()
                     .map(response -> resultOf(response.getResponseTxn()))
                     .toList();
-        } catch (StatusRuntimeException refusal) {
+        } catch (CallException refusal) {
             Result reason = reasonOf(refusal);
             if (txns.size() == 1) {
                 return List.of(reason);
@@ -49,9 +46,7 @@ record GuardedTxns(ClusterClient client) {
     }
 
     TxnResponse send(TxnRequest txn) throws IOException {
-        return client.call(channel -> KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .txn(txn));
+        return client.call(KVGrpc.getTxnMethod(), txn);
     }
 
     private static Result resultOf(TxnResponse response) {
@@ -59,15 +54,15 @@ record GuardedTxns(ClusterClient client) {
     }
 
     /** Classifies a rejected request. Rethrows the error if a smaller request would get it too. */
-    private static Result reasonOf(StatusRuntimeException refusal) {
-        if (ClusterClient.is(refusal, EtcdError.LEASE_NOT_FOUND)) {
+    private static Result reasonOf(CallException refusal) {
+        if (refusal.error() == EtcdError.LEASE_NOT_FOUND) {
             return Result.LEASE_NOT_FOUND;
         }
-        boolean exceedsMessageSize = refusal.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED
-                && !ClusterClient.is(refusal, EtcdError.NO_SPACE);
+        boolean exceedsMessageSize =
+                refusal.status().getCode() == Status.Code.RESOURCE_EXHAUSTED && refusal.error() != EtcdError.NO_SPACE;
         if (exceedsMessageSize
-                || ClusterClient.is(refusal, EtcdError.TOO_MANY_OPS)
-                || ClusterClient.is(refusal, EtcdError.REQUEST_TOO_LARGE)) {
+                || refusal.error() == EtcdError.TOO_MANY_OPS
+                || refusal.error() == EtcdError.REQUEST_TOO_LARGE) {
             return Result.TOO_LARGE;
         }
         throw refusal;

@@ -9,7 +9,7 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchResponse;
-import io.metastore.server.backup.ClusterClient;
+import io.metastore.internal.remote.CommandClient;
 import io.metastore.server.backup.Progress;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.mvcc.Key;
@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Checks a plan against a live cluster, applies it if asked to, and prints the outcome for each key. */
@@ -49,7 +48,7 @@ public final class Undo {
         }
     }
 
-    private final ClusterClient client;
+    private final CommandClient client;
     private final GuardedTxns txns;
     private final boolean apply;
     private final PrintStream out;
@@ -59,7 +58,7 @@ public final class Undo {
     private long doneBytes;
 
     /** Connects at once, so that wrong options fail before the backup is replayed. */
-    public Undo(ClusterClient client, boolean apply, PrintStream out, Progress progress, Consumer<String> warnings)
+    public Undo(CommandClient client, boolean apply, PrintStream out, Progress progress, Consumer<String> warnings)
             throws IOException {
         this.client = client;
         this.txns = new GuardedTxns(client);
@@ -183,10 +182,9 @@ public final class Undo {
                 .filter(id -> id != 0)
                 .distinct()
                 .toArray()) {
-            LeaseTimeToLiveResponse lease = client.call(channel -> LeaseGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(GuardedTxns.TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    .leaseTimeToLive(
-                            LeaseTimeToLiveRequest.newBuilder().setID(id).build()));
+            LeaseTimeToLiveResponse lease = client.call(
+                    LeaseGrpc.getLeaseTimeToLiveMethod(),
+                    LeaseTimeToLiveRequest.newBuilder().setID(id).build());
             if (lease.getTTL() < 0) {
                 gone.add(id);
             }

@@ -2,6 +2,7 @@ package io.metastore.server.diagnostics.stats;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Throwables;
 import io.metastore.api.EtcdError;
 import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLException;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -42,7 +44,7 @@ public final class StatsCommand {
 
     private static final int EXIT_ERROR = 1;
     private static final int EXIT_BAD_ARGUMENTS = 128;
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration GREETING_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
     private static final Pattern MESSAGE = Pattern.compile("\"message\":\"((?:[^\"\\\\]|\\\\.)*)\"");
@@ -78,7 +80,7 @@ public final class StatsCommand {
             ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
             if (command != null) {
                 Map<String, String> variables = ConnectionOptions.variablesForOneMember(command, environment, err);
-                out.print(fetch(command, new ConnectionOptions(command, variables)));
+                out.print(fetch(command, new ConnectionOptions(command, variables), err));
             }
             return 0;
         } catch (CommandLine.ParameterException | IllegalArgumentException wrong) {
@@ -93,23 +95,62 @@ public final class StatsCommand {
         }
     }
 
-    private static String fetch(ParseResult command, ConnectionOptions connection)
+    /** Queries the first endpoint that responds, and names those that it skips. */
+    private static String fetch(ParseResult command, ConnectionOptions connection, PrintStream err)
             throws IOException, InterruptedException {
-        String base = connection.urlOf(connection.endpoints().get(0)).replaceFirst("/+$", "");
-        if (connection.endpoints().size() > 1) {
-            throw new IllegalArgumentException("statistics are per member: pass one endpoint");
-        }
-        try {
-            return fetchFrom(base, command, connection);
-        } catch (ConnectException refused) {
-            // The JDK's exception has no message.
-            throw new IOException("cannot connect to a member at " + base + " (--endpoint)", refused);
+        List<String> urls = connection.endpoints().stream()
+                .map(endpoint -> baseUrl(connection, endpoint))
+                .toList();
+        HttpClient client = client(connection, urls.stream().anyMatch(url -> url.startsWith("https://")));
+        for (int i = 0; ; i++) {
+            String base = urls.get(i);
+            try {
+                greet(client, base, i == urls.size() - 1 ? TIMEOUT : GREETING_TIMEOUT);
+            } catch (IOException failure) {
+                if (i == urls.size() - 1) {
+                    throw new IOException(describe(base, failure), failure);
+                }
+                err.println("Warning: " + describe(base, failure));
+                continue;
+            }
+            if (urls.size() > 1) {
+                err.println("Statistics of the member at " + base);
+            }
+            return fetchFrom(client, base, command, connection);
         }
     }
 
-    private static String fetchFrom(String base, ParseResult command, ConnectionOptions connection)
+    /** Keeps a path, which may lead through a reverse proxy. */
+    private static String baseUrl(ConnectionOptions connection, String endpoint) {
+        String url = connection.urlOf(endpoint).replaceFirst("/+$", "");
+        if (!url.matches("https?://(?!https?:?/)[^\\s;/][^\\s;]*")) {
+            throw new IllegalArgumentException("invalid client URL: " + endpoint);
+        }
+        return url;
+    }
+
+    /** Any response shows that the member is running. A report can take too long for that purpose. */
+    private static void greet(HttpClient client, String base, Duration timeout)
             throws IOException, InterruptedException {
-        HttpClient client = client(connection, base.startsWith("https://"));
+        client.send(
+                HttpRequest.newBuilder(URI.create(base + "/version"))
+                        .timeout(timeout)
+                        .build(),
+                HttpResponse.BodyHandlers.discarding());
+    }
+
+    private static String describe(String base, IOException failure) {
+        if (Throwables.getCausalChain(failure).stream().anyMatch(SSLException.class::isInstance)) {
+            return "TLS handshake with " + base + " failed: "
+                    + Throwables.getRootCause(failure).getMessage();
+        }
+        // The JDK's ConnectException has no message.
+        return "cannot connect to a member at " + base + " (--endpoint)"
+                + (failure instanceof ConnectException ? "" : ": " + failure.getMessage());
+    }
+
+    private static String fetchFrom(HttpClient client, String base, ParseResult command, ConnectionOptions connection)
+            throws IOException, InterruptedException {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(
                         base + "/metastore/stats/" + command.commandSpec().name() + "?" + query(command)))
                 .timeout(TIMEOUT);
@@ -161,7 +202,7 @@ public final class StatsCommand {
 
     private static HttpClient client(ConnectionOptions connection, boolean tls) throws IOException {
         HttpClient.Builder client =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT.dividedBy(2));
         if (tls) {
             // The JDK's HTTP client requires the JDK provider.
             SslContextBuilder context = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
@@ -186,7 +227,9 @@ public final class StatsCommand {
         spec.usageMessage().description(description);
         new TreeMap<>(REPORTS.getOrDefault(name, Map.of()))
                 .forEach((option, meaning) -> spec.addOption(text("--" + option, meaning)));
-        return ConnectionOptions.addTo(spec, "Client URL of the member; overrides all ETCDCTL_ variables.")
+        return ConnectionOptions.addTo(
+                        spec,
+                        "Client URLs; the first member that responds is queried. Overrides all ETCDCTL_ variables.")
                 .addOption(text("--write-out", "Output format: 'text' or 'json'."))
                 .addOption(Subcommands.helpOption());
     }

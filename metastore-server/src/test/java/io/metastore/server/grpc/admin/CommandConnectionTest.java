@@ -2,6 +2,7 @@ package io.metastore.server.grpc.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.config.ConnectionOptions;
@@ -10,6 +11,7 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.diagnostics.stats.StatsCommand;
 import io.metastore.server.grpc.EmbeddedMember;
 import io.metastore.server.grpc.auth.AuthFixture;
+import io.metastore.server.process.FreePorts;
 import io.metastore.server.tls.TestCa;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -121,7 +123,9 @@ class CommandConnectionTest {
         environment.put("ETCDCTL_INSECURE_SKIP_TLS_VERIFY", "1");
 
         assertThat(run(command)).startsWith("0 ");
-        assertThat(run(command, "--cacert=" + otherCa.certificate())).startsWith("1 ");
+        assertThat(run(command, "--cacert=" + otherCa.certificate()))
+                .startsWith("1 ")
+                .contains("TLS handshake with", "unknown authority");
     }
 
     @ParameterizedTest
@@ -140,7 +144,7 @@ class CommandConnectionTest {
     }
 
     @Test
-    void variablesAreIgnoredUnlessTheyNameOneEndpoint() {
+    void variablesAreIgnoredUnlessTheyNameAnEndpoint() {
         ParseResult noFlags = new CommandLine(ConnectionOptions.addTo(CommandSpec.create(), "")).parseArgs();
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream err = new PrintStream(output, true, UTF_8);
@@ -148,10 +152,31 @@ class CommandConnectionTest {
         environment.remove("ETCDCTL_ENDPOINTS");
         assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err))
                 .isEmpty();
-        environment.put("ETCDCTL_ENDPOINTS", endpoint + "," + endpoint);
-        assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err))
-                .isEmpty();
-        assertThat(output.toString(UTF_8)).startsWith("Warning: ").contains("using 127.0.0.1:2379");
+    }
+
+    @Test
+    void severalEndpointsInTheVariableNeverSelectTheDefault() {
+        environment.put("ETCDCTL_ENDPOINTS", "127.0.0.1:" + FreePorts.next() + ", " + endpoint + ",");
+
+        assertThat(run(Command.SNAPSHOT_SAVE)).startsWith("128 ").contains("one selected node");
+        assertThat(run(Command.STATS)).startsWith("0 ").contains("Statistics of the member at https://" + endpoint);
+    }
+
+    @Test
+    void failedAttemptToNameAClusterNeverSelectsTheDefault() {
+        ParseResult empty =
+                new CommandLine(ConnectionOptions.addTo(CommandSpec.create(), "")).parseArgs("--endpoints=");
+        ParseResult none = new CommandLine(ConnectionOptions.addTo(CommandSpec.create(), "")).parseArgs();
+
+        assertThatThrownBy(() -> new ConnectionOptions(empty, environment)).hasMessage("--endpoints names no endpoint");
+        Map.of("ETCDCTL_ENDPOINTS", ",", "ETCDCTL_ENDPOINT", endpoint, "ETCDCTL_DISCOVERY_SRV", "a.test")
+                .forEach((name, value) -> {
+                    assertThatThrownBy(() -> new ConnectionOptions(none, Map.of(name, value)))
+                            .hasMessageStartingWith(name);
+                    assertThatThrownBy(() ->
+                                    ConnectionOptions.variablesForOneMember(none, Map.of(name, value), System.err))
+                            .hasMessageStartingWith(name);
+                });
     }
 
     /** Returns the exit code and the output. */

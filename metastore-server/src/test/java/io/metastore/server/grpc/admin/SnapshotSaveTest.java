@@ -52,9 +52,11 @@ class SnapshotSaveTest {
     void aFileIsSavedThatCanBeRestored() throws Exception {
         AuthFixture.put(member.channel(), "a");
         AuthFixture.put(member.channel(), "b");
+        Path killed = Files.createFile(directory.resolve("saved.db.123.part"));
 
         assertThat(save()).isEqualTo("0 Snapshot saved at %s\nServer version 3.7.0\n".formatted(file));
 
+        assertThat(killed).doesNotExist();
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         try (BoltFile saved = BoltFile.open(file)) {
@@ -111,9 +113,12 @@ class SnapshotSaveTest {
         assertThat(run("save")).isEqualTo("128 Error: snapshot save expects one argument <filename>\n");
         assertThat(run("save", file.toString(), "--endpoints=a:1,b:2"))
                 .isEqualTo("128 Error: snapshot must be requested to one selected node, not multiple [a:1 b:2]\n");
-        assertThat(run("save", file.toString(), "--endpoints=127.0.0.1:1")).startsWith("1 Error: 127.0.0.1:1: ");
-        assertThat(run("save", file.toString(), "--endpoints=nowhere"))
-                .isEqualTo("1 Error: invalid client URL: nowhere\n");
+        assertThat(run("save", file.toString(), "--endpoints=127.0.0.1:1"))
+                .startsWith("1 Error: no member is reachable: http://127.0.0.1:1");
+        assertThat(run("save", file.toString(), "--endpoints=http:/a:1"))
+                .startsWith("1 Error: invalid client URL: ")
+                .contains("\"http:/a:1\"");
+        assertThat(run("save", "s3://bucket/a.db", "--endpoints=http:/a:1")).contains("not the URL s3://bucket/a.db");
         assertThat(file).doesNotExist();
     }
 

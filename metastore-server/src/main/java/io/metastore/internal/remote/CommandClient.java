@@ -1,0 +1,123 @@
+package io.metastore.internal.remote;
+
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.metastore.api.EtcdError;
+import io.metastore.internal.remote.CallException.Stage;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Blocking calls for a subcommand. Unlike an {@link Invoker}, it also repeats a request that may have been applied, so each
+ * must be safe to repeat. Calls fail with {@link CallException}.
+ */
+public final class CommandClient implements AutoCloseable {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    /** How long to keep dialing after all endpoints have failed. */
+    private static final Duration REDIAL = Duration.ofSeconds(2);
+
+    private static final int ATTEMPTS = 10;
+    private static final long RETRY_MILLIS = 500;
+
+    private final CallTimer timer = new CallTimer(new DefaultThreadFactory("metastore-client-timer", true));
+    private final FailoverRouter router;
+    private final Invoker invoker;
+
+    private CommandClient(List<Endpoint> endpoints, ClientTls tls, @Nullable Login login) {
+        router = FailoverRouter.start(endpoints, tls, timer.executor());
+        invoker = new Invoker(router, timer, login, TIMEOUT).whileReceiving();
+    }
+
+    /**
+     * Connects to the first endpoint that responds.
+     *
+     * @throws IOException with each endpoint's failure, if none does
+     * @throws IllegalArgumentException if the TLS files are unusable
+     */
+    public static CommandClient connect(List<Endpoint> endpoints, ClientTls tls, @Nullable Login login)
+            throws IOException {
+        CommandClient client = new CommandClient(endpoints, tls, login);
+        try {
+            client.awaitMember();
+            return client;
+        } catch (InterruptedException stopped) {
+            client.close();
+            throw interrupted();
+        } catch (CallException unreachable) {
+            client.close();
+            throw new IOException(unreachable.getMessage(), unreachable);
+        }
+    }
+
+    /** Also waits after a failed handshake: a member accepts some rare certificates only at the second attempt. */
+    private void awaitMember() throws InterruptedException {
+        long start = System.nanoTime();
+        for (long dialedNanos = start; ; Thread.sleep(BlockingCall.POLL_MILLIS)) {
+            try {
+                router.route();
+                return;
+            } catch (CallException unreachable) {
+                long now = System.nanoTime();
+                if (router.connectivity() != Connectivity.DISCONNECTED) {
+                    dialedNanos = now;
+                }
+                // If the first attempt was slow, the second will be too.
+                if (now - dialedNanos >= REDIAL.toNanos() + (dialedNanos - start) || now - start >= TIMEOUT.toNanos()) {
+                    throw unreachable;
+                }
+            }
+        }
+    }
+
+    public Invoker invoker() {
+        return invoker;
+    }
+
+    public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) throws IOException {
+        return repeat(() -> BlockingCall.await(invoker.call(method, request)));
+    }
+
+    /** Runs a stream, or a call with its own deadline. The member need not have a leader. */
+    public <T> T call(Function<Channel, T> request) throws IOException {
+        return repeat(() -> BlockingCall.invoke(invoker, (route, channel) -> request.apply(channel)));
+    }
+
+    private interface Attempt<T> {
+        T run() throws IOException, InterruptedException;
+    }
+
+    private static <T> T repeat(Attempt<T> attempt) throws IOException {
+        try {
+            for (int number = 1; ; number++) {
+                try {
+                    return attempt.run();
+                } catch (CallException failure) {
+                    // A request that was not sent has already waited for a whole timeout.
+                    boolean mayPass = failure.isTransient() || failure.error() == EtcdError.TOO_MANY_REQUESTS;
+                    if (number == ATTEMPTS || failure.stage() != Stage.SENT || !mayPass) {
+                        throw failure;
+                    }
+                    Thread.sleep(RETRY_MILLIS);
+                }
+            }
+        } catch (InterruptedException stopped) {
+            throw interrupted();
+        }
+    }
+
+    private static InterruptedIOException interrupted() {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("interrupted");
+    }
+
+    @Override
+    public void close() {
+        router.close();
+        timer.close();
+    }
+}

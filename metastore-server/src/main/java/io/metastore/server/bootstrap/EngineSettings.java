@@ -4,6 +4,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.StorageTuning;
 import io.metastore.server.data.StartException;
+import io.metastore.server.memory.MemoryBudget;
 import io.metastore.storage.engine.EngineConfig;
 
 /** Combines the storage flags with RocksDB's share of the memory budget. */
@@ -12,6 +13,8 @@ final class EngineSettings {
     /** A compaction's buffers are outside the cache, so only a larger budget has headroom for more of them. */
     private static final long SHARE_PER_EXTRA_JOB = 16 * MIB;
 
+    private static final int CORES_PER_JOB = 4;
+    private static final int MAX_DEFAULT_JOBS = 8;
     private static final long MODEST_WRITE_BUFFER_BYTES = 88 * MIB;
 
     private EngineSettings() {}
@@ -34,11 +37,15 @@ final class EngineSettings {
         }
         long maxJobs = defaults.backgroundJobs() + shareBytes / SHARE_PER_EXTRA_JOB;
         requireAtMost(Flag.STORAGE_BACKGROUND_JOBS, tuning.backgroundJobs(), maxJobs, shareBytes);
+        long jobsForCores = Math.min(MAX_DEFAULT_JOBS, MemoryBudget.of(config).cores() / CORES_PER_JOB);
+        int jobs = tuning.backgroundJobs() > 0
+                ? tuning.backgroundJobs()
+                : (int) Math.max(defaults.backgroundJobs(), Math.min(maxJobs, jobsForCores));
         return new EngineConfig(
                 shareBytes,
                 writeBuffers,
                 defaults.blobBytes(),
-                tuning.backgroundJobs(),
+                jobs,
                 tuning.compactionBytesPerSecond(),
                 config.monitoring().extensiveMetrics());
     }

@@ -485,8 +485,8 @@ public enum Flag {
             METASTORE,
             UINT,
             "storage-background-jobs",
-            "2",
-            "Maximum concurrent RocksDB flushes and compactions: 2, plus up to one per 16 MiB of RocksDB's memory."),
+            "0",
+            "Maximum concurrent RocksDB flushes and compactions: 2, plus up to one per 16 MiB of RocksDB's memory; 0 follows the cores."),
     STORAGE_COMPACTION_MEGABYTES(
             METASTORE,
             UINT,
@@ -511,7 +511,12 @@ public enum Flag {
             "snapshot-transfer-megabytes",
             "512",
             "Rate limit in MiB per second for sending snapshots to peers; 0 is unlimited."),
-    EVENT_LOOPS(METASTORE, UINT, "event-loops", "0", "Number of network threads; 0 means one per core."),
+    EVENT_LOOPS(
+            METASTORE,
+            UINT,
+            "event-loops",
+            "0",
+            "Number of network threads; 0 means one per core, as far as the memory budget allows."),
     GRPC_REFLECTION(METASTORE, BOOL, "enable-grpc-reflection", "false", "Serve gRPC server reflection."),
     AUDIT_LOG(
             METASTORE, TEXT, "audit-log", "", "Path to the audit log (one JSON line per request); empty disables it."),

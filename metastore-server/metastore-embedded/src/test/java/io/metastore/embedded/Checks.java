@@ -53,14 +53,17 @@ public final class Checks {
 
     /** Returns the number of watches that are open on a member. */
     public static int watchers(TestMember member) {
-        String metric = "etcd_debugging_mvcc_watcher_total ";
-        try (InputStream body =
-                member.clientEndpoint().resolve("/metrics").toURL().openStream()) {
+        return metric(member.clientEndpoint(), "etcd_debugging_mvcc_watcher_total", "");
+    }
+
+    /** Sums the series of a metric that contain a label value. */
+    public static int metric(URI endpoint, String metric, String label) {
+        try (InputStream body = endpoint.resolve("/metrics").toURL().openStream()) {
             return new String(body.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> line.startsWith(metric))
-                    .mapToInt(line -> Integer.parseInt(line.substring(metric.length())))
-                    .findAny()
+                    .mapToInt(line -> line.contains(label) ? Integer.parseInt(line.substring(line.lastIndexOf(' ') + 1)) : 0)
+.reduce(Integer::sum)
                     .orElseThrow();
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

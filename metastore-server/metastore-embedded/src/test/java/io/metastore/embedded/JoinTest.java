@@ -119,4 +119,12 @@ class JoinTest {
     private static void assertFails(MetaStore.Builder builder, String message) {
         assertThatThrownBy(builder::start).isInstanceOf(StartupException.class).hasMessageContaining(message);
     }
+
+    @Test
+    void closingAnUnreachableMemberUndoesItsJoin() {
+        try (MetaStore a = first().start()) {
+            MetaStore.inMemory().join("b", urlB, a.client()).flags("--listen-peer-urls=" + Ports.freeUrl()).startAsync().close();
+            assertThat(a.client().admin().members()).hasSize(1);
+        }
+    }
 }

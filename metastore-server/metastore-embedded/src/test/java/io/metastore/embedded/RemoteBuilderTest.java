@@ -1,5 +1,8 @@
 package io.metastore.embedded;
 
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import io.metastore.embedded.client.WatchEvent;
 import static io.metastore.embedded.Checks.assertRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -105,11 +108,44 @@ class RemoteBuilderTest {
             int port = cluster.clientEndpoints().get(0).getPort();
             try (RemoteClient byName =
                             MetaStore.remote("localhost:" + port).tls(context).connect();
+                    RemoteClient renamed = MetaStore.remote("127.0.0.1:" + port).tls(context).tlsServerName("localhost").connect();
+                    RemoteClient misnamed = MetaStore.remote("localhost:" + port).trustedCa(files.certificate()).tlsServerName("other.test").connect();
                     RemoteClient byAddress =
                             MetaStore.remote("127.0.0.1:" + port).tls(context).connect()) {
                 assertThat(byName.get("k")).isEmpty();
+                assertThat(renamed.get("k")).isEmpty();
+                assertThatThrownBy(() -> misnamed.get("k")).hasMessageContainingAll("TLS handshake", "other.test");
                 assertThatThrownBy(() -> byAddress.get("k")).hasMessageContaining("subject alternative names");
             }
+        }
+    }
+
+    @Test
+    void logsInWhenAuthIsEnabledUnderAClientCertificate() throws Exception {
+        CertificateFiles server = new SelfSigned(directory, List.of("127.0.0.1"), 1).files();
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", PROVIDER);
+generator.initialize(256);
+KeyPair keys = generator.generateKeyPair();
+        Path certificate = writePem("client.pem", selfSigned(keys, "SHA256withECDSA"));
+        URI plain = Ports.freeUrl();
+        String secure = "https://" + Ports.freeUrl().getAuthority();
+        try (MetaStore store = MetaStore.inMemory()
+                        .flags("--listen-client-urls=" + plain + "," + secure, "--cert-file=" + server.certificate(), "--key-file=" + server.key(),
+                                "--client-cert-auth", "--trusted-ca-file=" + certificate, "--bcrypt-cost=4")
+                        .start();
+                RemoteClient client = MetaStore.remote(secure)
+                        .trustedCa(server.certificate())
+                        .clientCertificate(certificate, writePem("client-key.pem", keys.getPrivate()))
+                        .credentials("root", "secret")
+                        .connect()) {
+            BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
+            client.watch("k", events::add);
+            Checks.post(plain, "auth/user/add", "{'name':'root','password':'secret'}");
+            Checks.post(plain, "auth/user/grant", "{'user':'root','role':'root'}");
+            Checks.post(plain, "auth/enable", "{}");
+
+            assertRejected(Reason.UNAUTHENTICATED, () -> store.client().get("k"));
+            assertThat(client.put("k", "")).isEqualTo(events.take().revision());
         }
     }
 

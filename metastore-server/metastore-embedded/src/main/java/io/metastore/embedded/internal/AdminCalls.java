@@ -79,8 +79,13 @@ final class AdminCalls implements Admin {
                 member.getID(),
                 member.getName(),
                 member.getPeerURLsList().stream().map(URI::create).toList(),
-                member.getClientURLsList().stream().map(URI::create).toList(),
+                member.getClientURLsList().stream().map(AdminCalls::clientUrl).toList(),
                 member.getIsLearner());
+    }
+
+    /** etcd's gRPC proxy lists itself without a scheme. */
+    private static URI clientUrl(String url) {
+        return URI.create(url.contains("/") || url.startsWith("unix") ? url : "//" + url);
     }
 
     @Override

@@ -114,6 +114,10 @@ abstract class BidiStream<Q, R> {
         return invoker.discardIfStale(token, failure);
     }
 
+    final boolean hasCurrentToken() {
+        return token == invoker.token();
+    }
+
     final boolean isClosed() {
         return closed;
     }

@@ -1,5 +1,6 @@
 package io.metastore.embedded.internal;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.RangeRequest;
@@ -30,6 +31,10 @@ final class Errors {
 
     static MetaStoreException of(CallException failure, Object request) {
         String message = String.valueOf(failure.getMessage());
+        // etcd's gRPC proxy has its own limit. Only the size tells this error from that for an oversized response.
+        if (request instanceof MessageLite sent && message.startsWith("trying to send message larger than max (" + sent.getSerializedSize() + " ")) {
+            return new RejectedException(Reason.INVALID_REQUEST, message);
+        }
         boolean overloaded = failure.error() == EtcdError.TOO_MANY_REQUESTS
                 && !Idempotence.isSafeAfterOverload(request)
                 && !failure.isUnprocessed();

@@ -60,11 +60,7 @@ final class HistoryCheck {
 
     /** A linearizable read tells a lagging member from a cluster that was restored from a backup. */
     private CompletableFuture<Void> requireRevision(Keys keys, long seenRevision) {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(keys.start())
-                .setCountOnly(true)
-                .build();
-        return invoker.call(KVGrpc.getRangeMethod(), request)
+        return invoker.call(KVGrpc.getRangeMethod(), keys.countFirst())
                 .exceptionally(failure -> {
                     throw Errors.ofRead(CallException.from(failure));
                 })

@@ -28,6 +28,11 @@ record Keys(ByteString start, ByteString end) {
         return RangeRequest.newBuilder().setKey(start).setRangeEnd(end);
     }
 
+    /** The cheapest linearizable read that a reader of these keys is permitted. */
+    RangeRequest countFirst() {
+        return RangeRequest.newBuilder().setKey(start).setCountOnly(true).build();
+    }
+
     DeleteRangeRequest delete() {
         return DeleteRangeRequest.newBuilder().setKey(start).setRangeEnd(end).build();
     }

@@ -1,5 +1,8 @@
 package io.metastore.embedded.internal;
 
+import java.util.concurrent.CompletableFuture;
+import io.metastore.internal.remote.CallException.Stage;
+import io.metastore.api.rpc.KVGrpc;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.ResponseHeader;
@@ -27,11 +30,13 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
     private static final long NO_WATCH = -1;
     private static final long FROM_NOW = 0;
     private static final int MAX_PENDING = 512;
+    private static final Duration UPSTREAM_TIMEOUT = Duration.ofSeconds(5);
     private static final WatchRequest PROGRESS_REQUEST = WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
             .build();
 
     private final WatchMultiplexer owner;
+    private final Invoker upstream;
     private final Set<ResumingWatch> waiting = new LinkedHashSet<>();
     private final Queue<Entry> pending = new ArrayDeque<>();
     private final Map<Long, Entry> registered = new HashMap<>();
@@ -39,6 +44,7 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
     private final Map<ResumingWatch, Entry> entries = new HashMap<>();
 
     private Peer peer = Peer.UNKNOWN;
+    private CompletableFuture<?> upstreamCheck = CompletableFuture.completedFuture(null);
     private long lastId;
     private long knownRevision;
     private long progressRequests;
@@ -70,6 +76,7 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
     WatchStream(WatchMultiplexer owner, Invoker invoker, Executor serial) {
         super(invoker, serial);
         this.owner = owner;
+        this.upstream = invoker.withTimeout(UPSTREAM_TIMEOUT).whileReceiving();
     }
 
     void add(ResumingWatch watch) {
@@ -116,7 +123,19 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
         if (peer == Peer.MEMBER) {
             progressRequests++;
             send(PROGRESS_REQUEST);
+        } else if (peer == Peer.PROXY && upstreamCheck.isDone() && !entries.isEmpty()) {
+            checkUpstream(entries.keySet().iterator().next().keys());
         }
+    }
+
+    /** The proxy reports neither a lost member nor a watch that it could not resume with an old token. A read reveals both. */
+    private void checkUpstream(Keys readable) {
+        upstreamCheck = upstream.call(KVGrpc.getRangeMethod(), readable.countFirst()).whenComplete((read, failure) -> ifOpen(() -> {
+            if (failure != null || !hasCurrentToken()) {
+                String cause = failure == null ? "the token has expired" : failure.getMessage();
+                fail(CallException.unavailable("the proxy may have lost its watches: " + cause, Stage.SENT));
+            }
+        }));
     }
 
     private boolean expectsResponse() {

@@ -30,7 +30,9 @@ abstract class AdminContract {
     @Test
     void reportsStatusAndChangesMembers() {
         long revision = client.put("k", "v");
-        ClusterMember self = admin.members().get(0);
+        assertThat(admin.members()).hasSize(1);
+        Admin direct = backend.direct().admin(); // etcd's gRPC proxy lists only itself
+        ClusterMember self = direct.members().get(0);
         assertThat(self.clientUrls()).containsExactly(backend.endpoint());
         assertThat(admin.status())
                 .extracting(
@@ -38,23 +40,23 @@ abstract class AdminContract {
                         MemberStatus::leaderId,
                         MemberStatus::revision,
                         MemberStatus::quotaBytes)
-                .containsExactly(self.id(), self.id(), revision, (long) Backend.QUOTA);
+                .containsExactly(self.id(), self.id(), revision, admin.status().version().startsWith("3.5.") ? 0L : Backend.QUOTA);
 
         URI peerUrl = Ports.freeUrl();
         ClusterMember learner = admin.addLearner(peerUrl);
 
-        assertThat(admin.members()).contains(new ClusterMember(learner.id(), "", List.of(peerUrl), List.of(), true));
+        assertThat(direct.members()).contains(new ClusterMember(learner.id(), "", List.of(peerUrl), List.of(), true));
         assertRejected(Reason.INVALID_REQUEST, () -> admin.promote(self.id()));
         admin.remove(learner.id());
-        assertThat(admin.members()).containsExactly(self);
+        assertThat(direct.members()).containsExactly(self);
         assertRejected(Reason.INVALID_REQUEST, () -> admin.remove(self.id()));
         assertRejected(Reason.INVALID_REQUEST, () -> admin.addLearner(URI.create("no-url")));
     }
 
     @Test
     void reclaimsAFullStore() throws Exception {
-        byte[] value = new byte[1 << 20];
-        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(i -> client.put("k", value)))
+        byte[] value = new byte[1_000_000];
+        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(i -> backend.direct().put("k", value)))
                 .hasFieldOrPropertyWithValue("reason", Reason.NO_SPACE);
         await(() -> admin.alarms().contains(new Alarm(admin.status().memberId(), Alarm.Kind.NO_SPACE)));
 
@@ -67,7 +69,7 @@ abstract class AdminContract {
 
     @Test
     void savesASnapshotAndReadsLargeResponses(@TempDir Path directory) throws Exception {
-        IntStream.range(0, 5).forEach(i -> client.put("saved-" + i, new byte[1 << 20]));
+        IntStream.range(0, 5).forEach(i -> backend.direct().put("saved-" + i, new byte[1_000_000]));
         Path file = Files.writeString(directory.resolve("backup.db"), "older");
 
         admin.snapshot(file);

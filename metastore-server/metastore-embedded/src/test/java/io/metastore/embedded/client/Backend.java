@@ -11,6 +11,11 @@ interface Backend {
 
     MetaStoreClient client();
 
+    /** Returns a client that bypasses the {@link Link}, to load data. */
+    default MetaStoreClient direct() {
+        return client();
+    }
+
     URI endpoint();
 
     /** Kills the member and starts it again. */

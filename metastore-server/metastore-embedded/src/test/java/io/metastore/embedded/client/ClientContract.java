@@ -46,4 +46,11 @@ abstract class ClientContract {
             super(backend);
         }
     }
+
+    @Nested
+    class Recipes extends RecipeContract {
+        Recipes() {
+            super(backend);
+        }
+    }
 }

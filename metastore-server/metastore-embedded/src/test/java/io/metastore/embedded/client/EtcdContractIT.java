@@ -11,8 +11,8 @@ import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 
 @EnabledIfEnvironmentVariable(named = "METASTORE_ETCD_BIN", matches = ".+")
 class EtcdContractIT extends ClientContract {
-    EtcdContractIT() throws IOException {
-        super(new Etcd());
+    EtcdContractIT() throws Exception {
+        super(Link.selected().inFrontOf(new Etcd()));
     }
 
     private static final class Etcd implements Backend {

@@ -119,12 +119,15 @@ class FailoverTest {
         TestMember other = cluster.followers().get(0);
         try (RemoteClient remote = MetaStore.connect(List.of(survivor.clientEndpoint()))) {
             survivor.client().watch("quiet", events::add);
-            remote.watch("quiet", events::add);
+            remote.watch("future", Long.MAX_VALUE, events::add);
+            Watch watch = remote.watch("quiet", events::add);
             IntStream.range(0, 5).forEach(i -> remote.put("busy", ""));
             cluster.compact();
             other.kill();
             await(() -> Checks.watchers(survivor) == 0);
             assertThat(remote.admin().status().leaderId()).isZero();
+            await(() -> remote.connectionState() == ConnectionState.DEGRADED && !watch.isCurrent());
+            assertThat(remote.read(Query.key("busy").serializable())).hasSize(1);
 
             other.restart();
 

@@ -150,4 +150,27 @@ abstract class KeyValueContract {
         backend.restart();
         assertThat(root.put("k", "2")).isEqualTo(events.take().revision());
     }
+
+    @Test
+    void queriesStayInTheirNamespace() throws Exception {
+        MetaStoreClient app = client.withNamespace("a").withNamespace("pp/");
+        List.of("app", "app/", "app0").forEach(key -> client.put(key, "outside"));
+        long old = app.commit(Txn.of(Op.put("a", "1"), Op.put("b", "1"), Op.put("c", "1"))).revision();
+        app.commit(Txn.of(Op.put("b", "2"), Op.delete("c")));
+
+        assertThat(app.read(Query.range("", "b"))).extracting(KeyValue::key).containsExactly("a");
+        assertThat(app.read(Query.range("b", "").atRevision(old).inPagesOf(1))).extracting(KeyValue::value).containsExactly("1", "1");
+        assertThat(app.read(Query.prefix("").keysOnly())).extracting(KeyValue::value).containsExactly("", "");
+        assertThat(app.read(Query.key("b").serializable())).extracting(KeyValue::value).containsExactly("2");
+        assertThat(app.count(Query.prefix(""))).isEqualTo(2);
+        assertThat(app.async().count(Query.prefix("").atRevision(old)).get()).isEqualTo(3);
+        assertThat(client.count(Query.range("", "\0"))).isZero();
+        assertRejected(Reason.INVALID_REQUEST, () -> app.read(Query.key("a").atRevision(old + 2)));
+
+        Txn list = Txn.when(Condition.versionIs("b", 2), Condition.versionIs("c", 0))
+                .then(Op.get("a"), Op.deletePrefix("a"), Op.put("b", "3"), Op.put("d", ""), Op.getPrefix(""));
+        assertThat(app.commit(list).getPrefix("")).extracting(KeyValue::key).containsExactly("b", "d");
+        assertThatThrownBy(() -> app.commit(list).getPrefix("")).hasMessageContaining("did not read the prefix");
+        assertThat(client.scan("")).extracting(KeyValue::key).containsExactly("app", "app/", "app/b", "app/d", "app0");
+    }
 }

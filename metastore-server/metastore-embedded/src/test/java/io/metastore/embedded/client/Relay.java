@@ -1,5 +1,12 @@
 package io.metastore.embedded.client;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.BlockingQueue;
+import java.util.Arrays;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -12,7 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A TCP proxy in front of one member, which can discard the responses on its open connections. */
+/** A TCP proxy in front of one member, which can slow the link, or discard the responses on its open connections. */
 public final class Relay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -21,7 +28,20 @@ public final class Relay implements AutoCloseable {
     private volatile URI target;
     private final AtomicBoolean mutesNext = new AtomicBoolean();
 
+    private final AtomicInteger accepted = new AtomicInteger();
+    private final Duration delay;
+    private final double bytesPerSecond;
+
+    private record Chunk(byte[] bytes, long arrivalNanos) {}
+
     public Relay(URI target) throws IOException {
+        this(target, Duration.ZERO, Double.POSITIVE_INFINITY);
+    }
+
+    /** The delay and the bandwidth apply to each direction, and all connections share the bandwidth. */
+    Relay(URI target, Duration delay, double bytesPerSecond) throws IOException {
+        this.delay = delay;
+        this.bytesPerSecond = bytesPerSecond;
         this.target = target;
         threads.submit(this::accept);
     }
@@ -49,27 +69,54 @@ public final class Relay implements AutoCloseable {
         }
     }
 
+    int connections() {
+        return accepted.get();
+    }
+
     private Void accept() throws IOException {
+        AtomicLong upstream = new AtomicLong(System.nanoTime());
+        AtomicLong downstream = new AtomicLong(System.nanoTime());
         while (true) {
             Socket client = listener.accept();
-            Socket member = new Socket(target.getHost(), target.getPort());
+            accepted.incrementAndGet();
             sockets.add(client);
-            if (mutesNext.getAndSet(false)) {
-                muted.add(client);
+            try {
+                Socket member = new Socket(target.getHost(), target.getPort());
+                if (mutesNext.getAndSet(false)) {
+                    muted.add(client);
+                }
+                threads.submit(() -> read(client, member, upstream));
+                threads.submit(() -> read(member, client, downstream));
+            } catch (IOException memberIsDown) {
+                client.close();
             }
-            threads.submit(() -> copy(client, member));
-            threads.submit(() -> copy(member, client));
         }
     }
 
-    private Void copy(Socket from, Socket to) throws IOException {
+    private Void read(Socket from, Socket to, AtomicLong busyUntil) throws Exception {
+        BlockingQueue<Chunk> inFlight = new LinkedBlockingQueue<>();
+        threads.submit(() -> write(from, to, inFlight));
+        try {
+            byte[] buffer = new byte[8192];
+            for (int read; (read = from.getInputStream().read(buffer)) > 0; ) {
+                long nanos = (long) (read * 1e9 / bytesPerSecond);
+                TimeUnit.NANOSECONDS.sleep(busyUntil.updateAndGet(busy -> Math.max(busy, System.nanoTime()) + nanos) - System.nanoTime());
+                inFlight.add(new Chunk(Arrays.copyOf(buffer, read), System.nanoTime() + delay.toNanos()));
+            }
+        } finally {
+            inFlight.add(new Chunk(new byte[0], 0));
+        }
+        return null;
+    }
+
+    private Void write(Socket from, Socket to, BlockingQueue<Chunk> inFlight) throws Exception {
         try (from;
                 to) {
             to.setTcpNoDelay(true);
-            byte[] buffer = new byte[8192];
-            for (int read; (read = from.getInputStream().read(buffer)) > 0; ) {
+            for (Chunk chunk = inFlight.take(); chunk.bytes().length > 0; chunk = inFlight.take()) {
+                TimeUnit.NANOSECONDS.sleep(chunk.arrivalNanos() - System.nanoTime());
                 if (!muted.contains(to)) {
-                    to.getOutputStream().write(buffer, 0, read);
+                    to.getOutputStream().write(chunk.bytes());
                 }
             }
         }

@@ -3,7 +3,7 @@ package io.metastore.embedded.client;
 import io.metastore.embedded.MetaStore;
 
 class RemoteContractTest extends ClientContract {
-    RemoteContractTest() {
-        super(Backend.Ours.start(cluster -> MetaStore.connect(cluster.clientEndpoints())));
+    RemoteContractTest() throws Exception {
+        super(Link.selected().inFrontOf(Backend.Ours.start(cluster -> MetaStore.connect(cluster.clientEndpoints()))));
     }
 }

@@ -1,5 +1,7 @@
 package io.metastore.embedded.client;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -84,7 +86,7 @@ abstract class WatchContract {
     @Test
     void resumesWithinAFragmentedRevision() throws Exception {
         List<String> names = IntStream.range(100, 180).mapToObj(i -> "k" + i).toList();
-        names.forEach(name -> client.put(name + "-".repeat(100_000), ""));
+        names.forEach(name -> backend.direct().put(name + "-".repeat(100_000), ""));
         CompletableFuture<Void> restarted = new CompletableFuture<>();
         List<String> seen = new CopyOnWriteArrayList<>();
         client.watchPrefix("k", event -> {
@@ -99,5 +101,41 @@ abstract class WatchContract {
 
         await(() -> seen.size() >= names.size());
         assertThat(seen).isEqualTo(names);
+    }
+
+    @Test
+    void reportsPreviousVersions() throws Exception {
+        BlockingQueue<Change> changes = new LinkedBlockingQueue<>();
+        MetaStoreClient app = client.withNamespace("app/");
+        app.watchPrefixChanges("", 0, changes::add);
+        client.put("outside", "");
+        app.put("k", "1");
+        long second = app.put("k", "2");
+        Optional<KeyValue> last = app.get("k");
+        app.delete("k");
+
+        assertThat(changes.take().previous()).isEmpty();
+        assertThat(changes.take().previous().map(KeyValue::value)).contains("1");
+        assertThat(changes.take()).isEqualTo(new Change("k", second + 1, last, Optional.empty()));
+        app.async().watchChanges("k", second + 1, changes::add).get();
+        assertThat(changes.take().previous()).isEqualTo(last);
+    }
+
+    @Test
+    void moreWatchesThanAProxyHasStreamsGetTheirOwnEvents() throws Exception {
+        Map<String, String> seen = new ConcurrentHashMap<>();
+        List<String> keys = IntStream.range(0, 140).mapToObj(i -> "k" + i).toList();
+        long start = client.put("start", "");
+        client.watch("k0", start + 1000, events::add);
+        keys.stream()
+                .map(key -> client.async().watch(key, start + 1, event -> seen.merge(key, event.key(), String::concat)))
+                .toList()
+                .forEach(CompletableFuture::join);
+
+        keys.stream().map(key -> client.async().put(key, "")).toList().forEach(CompletableFuture::join);
+
+        await(() -> seen.size() == keys.size());
+        assertThat(seen).allSatisfy((watched, received) -> assertThat(received).isEqualTo(watched));
+        assertThat(events).isEmpty();
     }
 }

@@ -1,5 +1,7 @@
 package io.metastore.embedded.recipes;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,74 +29,67 @@ import org.junit.jupiter.api.Test;
 class RecipeTest {
     private static final Duration TTL = Duration.ofHours(1);
 
-    @Test
-    void latchCampaignsAgainAndTheObserverFollows(TestCluster cluster, MetaStoreClient client) throws Exception {
-        BlockingQueue<Leadership> terms = new LinkedBlockingQueue<>();
-        BlockingQueue<Optional<Leader>> seen = new LinkedBlockingQueue<>();
-        try (LeaderObserver observer = LeaderObserver.start(client, "job", seen::add)) {
-            assertThat(seen.take()).isEmpty();
-            try (LeaderLatch latch = LeaderLatch.start(client, "job", "me", terms::add)) {
-                Leadership first = terms.take();
-                assertThat(seen.take()).contains(new Leader("me", first.fencingToken()));
-                first.proclaim("renamed");
-                assertThat(seen.take()).contains(new Leader("renamed", first.fencingToken()));
-
-                cluster.expireLease(first.leaseId());
-
-                Leadership second = terms.take();
-                assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
-                assertThat(latch.leadership()).contains(second);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void closeAdmitsASuccessorWhileAListenerBlocks(boolean blocksWhenElected, MetaStoreClient client) throws Exception {
+        CompletableFuture<Void> never = new CompletableFuture<>();
+        LeaderLatch latch = LeaderLatch.start(client.withLockTtl(TTL), "job", "me", new LeaderLatch.Listener() {
+            @Override
+            public void onElected(Leadership leadership) {
+                if (blocksWhenElected) {
+                    never.join();
+                }
             }
-            assertThat(client.leader("job")).isEmpty();
-            await(() -> observer.leader().isEmpty());
-        }
+
+            @Override
+            public void onLost() {
+                never.join();
+            }
+        });
+        await(() -> latch.leadership().isPresent());
+
+        CompletableFuture.runAsync(latch::close).get();
+
+        assertThat(client.leader("job")).isEmpty();
+        assertThat(latch.leadership()).isEmpty();
+        never.complete(null);
+        latch.whenClosed().get();
     }
 
     @Test
-    void latchResignsIfItsListenerThrows(MetaStoreClient client) throws Exception {
-        CompletableFuture<Leadership> term = new CompletableFuture<>();
-        try (LeaderLatch latch = LeaderLatch.start(client, "job", "me", leadership -> {
-            term.complete(leadership);
-            throw new IllegalStateException("expected by the test");
-        })) {
-            term.get().whenLost().get();
-            assertThat(latch.whenClosed()).isNotDone();
-        }
+    void closeInTheListenerResignsBeforeItReturns(MetaStoreClient client) throws Exception {
+        CompletableFuture<LeaderLatch> latch = new CompletableFuture<>();
+        CompletableFuture<Optional<String>> leader = new CompletableFuture<>();
+        latch.complete(LeaderLatch.start(client, "job", "me", leadership -> {
+            latch.join().close();
+            leader.complete(client.leader("job"));
+        }));
+        assertThat(leader.get()).isEmpty();
     }
 
     @Test
-    void registrationRecreatesADeletedOrExpiredKey(TestCluster cluster, MetaStoreClient client) throws Exception {
-        try (Registration registration = Registration.start(client, "me", "address", TTL)) {
-            registration.whenReady().get();
-            assertThat(registration.isRegistered()).isTrue();
-            client.delete("me");
-            await(() -> client.get("me").isPresent());
-            cluster.expireLease(client.get("me").orElseThrow().leaseId());
-            await(() -> client.get("me").isPresent());
+    void closedWaitersHaveLeftTheQueue(URI endpoint, MetaStoreClient other) throws Exception {
+        other.campaign("job", "leader");
+        try (RemoteClient client = MetaStore.remote(List.of(endpoint)).credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD).connect()) {
+            LeaderLatch latch = LeaderLatch.start(client, "job", "latch");
+            client.async().campaign("job", "plain");
+            await(() -> other.scan("job/").count() == 3);
+            latch.close();
+            assertThat(other.scan("job/").count()).isEqualTo(2);
         }
-        assertThat(client.get("me")).isEmpty();
+        assertThat(other.scan("job/").count()).isOne();
     }
 
     @Test
-    void cacheReportsOnlyTheDifferenceAfterACompaction(TestCluster cluster, MetaStoreClient client) throws Exception {
-        List.of("same", "changed", "deleted").forEach(key -> client.put(key, "1"));
-        BlockingQueue<String> events = new LinkedBlockingQueue<>();
-        CompletableFuture<Void> compacted = new CompletableFuture<>();
+    void cacheSurvivesAnyThrowableFromItsListener(MetaStoreClient client) throws Exception {
+        client.put("listed", "");
         try (PrefixCache cache = PrefixCache.start(client, "", event -> {
-            events.add(event.key() + "=" + event.current().map(KeyValue::value).orElse("none"));
-            compacted.orTimeout(1, TimeUnit.MINUTES).join();
+            throw new LinkageError("expected by the test");
         })) {
-            await(() -> !events.isEmpty());
-            client.put("changed", "2");
-            client.put("changed", "3");
-            client.delete("deleted");
-            assertThat(client.put("added", "1")).isEqualTo(cluster.compact()).isEqualTo(cluster.compact());
-            compacted.complete(null);
-
-            await(() -> events.contains("deleted=none"));
-            assertThat(events)
-                    .containsExactly("same=1", "changed=1", "deleted=1", "changed=3", "added=1", "deleted=none");
-            assertThat(cache.entries()).containsExactlyElementsOf(client.scan(""));
+            cache.whenReady().get();
+            client.put("first", "");
+            client.put("second", "");
+            await(() -> cache.entries().size() == 3);
         }
     }
 

@@ -1,0 +1,124 @@
+package io.metastore.embedded.client;
+
+import java.util.List;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.metastore.embedded.Checks;
+import io.metastore.embedded.testing.Ports;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import io.metastore.embedded.testing.TestCluster;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.recipes.PrefixCache;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static io.metastore.embedded.Checks.assertRejected;
+import static io.metastore.embedded.Checks.await;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** One client at the limits of a member with the default budget of 256 MiB, of a link, and of its own listeners. */
+@Isolated("leases expire on a starved machine")
+class ClientLoadIT {
+    private static MetaStore start(String... flags) {
+        return MetaStore.inMemory().listen(Ports.freeUrl()).flags(flags).start();
+    }
+
+    private static <T> List<T> all(int count, IntFunction<CompletableFuture<T>> request) {
+        return IntStream.range(0, count).mapToObj(request).toList().stream().map(CompletableFuture::join).toList();
+    }
+
+    @Test
+    void holdsWatchesLeasesAndALockThroughABurstAndAReconnect() throws Exception {
+        try (MetaStore store = start();
+                Relay relay = new Relay(store.clientEndpoints().get(0));
+                RemoteClient client = MetaStore.connect(relay.endpoint())) {
+            AsyncMetaStoreClient async = client.async();
+            AtomicIntegerArray events = new AtomicIntegerArray(10_000);
+            all(10_000, i -> async.watch("k" + i, event -> events.incrementAndGet(i)));
+            List<Lease> leases = all(1000, i -> async.grantLease(Duration.ofSeconds(8)).thenApply(Lease::keepAlive));
+            Lock lock = client.withLockTtl(Duration.ofSeconds(8)).lock("lock");
+            Lease control = client.grantLease(Duration.ofSeconds(8));
+
+            all(20_000, i -> async.put("k" + i % 10_000, ""));
+            relay.disconnect();
+            all(10_000, i -> store.client().async().put("k" + i, "", leases.get(i % 1000)));
+
+            control.whenLost().get();
+            await(() -> IntStream.range(0, 10_000).allMatch(i -> events.get(i) == 3));
+            assertThat(leases).allMatch(Lease::isAlive);
+            assertThat(lock.isHeld()).isTrue();
+            assertThat(client.count(Query.prefix(""))).isEqualTo(10_001);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--max-concurrent-streams=8", "--max-concurrent-requests=32"})
+    void burstAppliesEachWriteOnceOnARestrictedMember(String limit) {
+        try (MetaStore store = start(limit);
+                RemoteClient client = MetaStore.connect(store.clientEndpoints())) {
+            all(20, i -> client.async().watch("w" + i, event -> {}));
+            all(1000, i -> client.async().commit(Txn.of(Op.put("k", ""))));
+            assertThat(client.get("k").map(KeyValue::version)).contains(1000L);
+        }
+    }
+
+    @Test
+    void slowTransfersKeepTheConnectionAndTheLock() throws Exception {
+        try (MetaStore store = start();
+                Relay link = new Relay(store.clientEndpoints().get(0), Duration.ZERO, 250_000);
+                RemoteClient client = MetaStore.connect(link.endpoint())) {
+            Lock lock = client.withLockTtl(Duration.ofSeconds(4)).lock("lock");
+
+            client.put("large", new byte[1_200_000]);
+
+            assertThat(client.get("large")).isPresent();
+            assertThat(lock.isHeld()).isTrue();
+        }
+    }
+
+    @Test
+    void blockedListenersDelayNoOtherAndLeaveTheirBacklogOnTheMember() throws Exception {
+        try (TestCluster cluster = TestCluster.start(1);
+                RemoteClient client = MetaStore.connect(cluster.clientEndpoints())) {
+            CompletableFuture<Void> unblocked = new CompletableFuture<>();
+            List<Long> slow = new CopyOnWriteArrayList<>();
+            List<Long> quick = new CopyOnWriteArrayList<>();
+            all(40, i -> client.async().watch("block", event -> unblocked.join()));
+            Watch lagging = client.watch("k", event -> {
+                unblocked.join();
+                slow.add(event.revision());
+            });
+            client.watch("k", event -> quick.add(event.revision()));
+            client.put("block", "");
+
+            List<Long> written = IntStream.range(0, 120).mapToObj(i -> client.put("k", new byte[100_000])).toList();
+
+            await(() -> quick.equals(written) && Checks.watchers(cluster.leader()) == 41);
+            assertThat(lagging.isCurrent()).isFalse();
+            unblocked.complete(null);
+            await(lagging::isCurrent);
+            assertThat(slow).isEqualTo(written);
+            assertRejected(Reason.INVALID_REQUEST, () -> client.watch("k".repeat(3 << 20), event -> {}));
+            long last = client.put("k", "");
+            await(() -> quick.contains(last));
+        }
+    }
+
+    @Test
+    void cacheLoadsMoreThanOneResponseHolds() throws Exception {
+        try (MetaStore store = start();
+                RemoteClient client = MetaStore.connect(store.clientEndpoints())) {
+            all(400, i -> client.async().put("k" + i, new byte[100_000]));
+            assertThat(client.async().scan("k", 500).get().hasNext()).isTrue();
+            try (PrefixCache cache = PrefixCache.start(client, "k")) {
+                cache.whenReady().get();
+                assertThat(cache.entries()).hasSize(400);
+            }
+        }
+    }
+}

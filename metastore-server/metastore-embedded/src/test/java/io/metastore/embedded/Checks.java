@@ -62,8 +62,9 @@ public final class Checks {
             return new String(body.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> line.startsWith(metric))
-                    .mapToInt(line -> line.contains(label) ? Integer.parseInt(line.substring(line.lastIndexOf(' ') + 1)) : 0)
-.reduce(Integer::sum)
+                    .mapToInt(line ->
+                            line.contains(label) ? Integer.parseInt(line.substring(line.lastIndexOf(' ') + 1)) : 0)
+                    .reduce(Integer::sum)
                     .orElseThrow();
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

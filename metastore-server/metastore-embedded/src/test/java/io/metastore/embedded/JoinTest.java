@@ -123,7 +123,11 @@ class JoinTest {
     @Test
     void closingAnUnreachableMemberUndoesItsJoin() {
         try (MetaStore a = first().start()) {
-            MetaStore.inMemory().join("b", urlB, a.client()).flags("--listen-peer-urls=" + Ports.freeUrl()).startAsync().close();
+            MetaStore.inMemory()
+                    .join("b", urlB, a.client())
+                    .flags("--listen-peer-urls=" + Ports.freeUrl())
+                    .startAsync()
+                    .close();
             assertThat(a.client().admin().members()).hasSize(1);
         }
     }

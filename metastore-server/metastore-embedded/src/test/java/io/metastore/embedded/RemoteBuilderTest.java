@@ -1,8 +1,5 @@
 package io.metastore.embedded;
 
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.BlockingQueue;
-import io.metastore.embedded.client.WatchEvent;
 import static io.metastore.embedded.Checks.assertRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.RemoteClient;
+import io.metastore.embedded.client.WatchEvent;
 import io.metastore.embedded.testing.Ports;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.server.tls.CertificateFiles;
@@ -30,6 +28,8 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -108,8 +108,14 @@ class RemoteBuilderTest {
             int port = cluster.clientEndpoints().get(0).getPort();
             try (RemoteClient byName =
                             MetaStore.remote("localhost:" + port).tls(context).connect();
-                    RemoteClient renamed = MetaStore.remote("127.0.0.1:" + port).tls(context).tlsServerName("localhost").connect();
-                    RemoteClient misnamed = MetaStore.remote("localhost:" + port).trustedCa(files.certificate()).tlsServerName("other.test").connect();
+                    RemoteClient renamed = MetaStore.remote("127.0.0.1:" + port)
+                            .tls(context)
+                            .tlsServerName("localhost")
+                            .connect();
+                    RemoteClient misnamed = MetaStore.remote("localhost:" + port)
+                            .trustedCa(files.certificate())
+                            .tlsServerName("other.test")
+                            .connect();
                     RemoteClient byAddress =
                             MetaStore.remote("127.0.0.1:" + port).tls(context).connect()) {
                 assertThat(byName.get("k")).isEmpty();
@@ -124,14 +130,19 @@ class RemoteBuilderTest {
     void logsInWhenAuthIsEnabledUnderAClientCertificate() throws Exception {
         CertificateFiles server = new SelfSigned(directory, List.of("127.0.0.1"), 1).files();
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", PROVIDER);
-generator.initialize(256);
-KeyPair keys = generator.generateKeyPair();
+        generator.initialize(256);
+        KeyPair keys = generator.generateKeyPair();
         Path certificate = writePem("client.pem", selfSigned(keys, "SHA256withECDSA"));
         URI plain = Ports.freeUrl();
         String secure = "https://" + Ports.freeUrl().getAuthority();
         try (MetaStore store = MetaStore.inMemory()
-                        .flags("--listen-client-urls=" + plain + "," + secure, "--cert-file=" + server.certificate(), "--key-file=" + server.key(),
-                                "--client-cert-auth", "--trusted-ca-file=" + certificate, "--bcrypt-cost=4")
+                        .flags(
+                                "--listen-client-urls=" + plain + "," + secure,
+                                "--cert-file=" + server.certificate(),
+                                "--key-file=" + server.key(),
+                                "--client-cert-auth",
+                                "--trusted-ca-file=" + certificate,
+                                "--bcrypt-cost=4")
                         .start();
                 RemoteClient client = MetaStore.remote(secure)
                         .trustedCa(server.certificate())

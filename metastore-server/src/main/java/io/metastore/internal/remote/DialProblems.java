@@ -50,10 +50,6 @@ final class DialProblems {
         return endpoints.stream().noneMatch(endpoint -> of(endpoint).containsValue(PENDING));
     }
 
-    synchronized boolean isAnyMisconfigured() {
-        return byEndpoint.keySet().stream().anyMatch(this::isMisconfigured);
-    }
-
     private boolean isMisconfigured(Endpoint endpoint) {
         return of(endpoint).values().stream().anyMatch(health -> health.state() == State.MISCONFIGURED);
     }

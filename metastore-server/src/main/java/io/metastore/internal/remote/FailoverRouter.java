@@ -141,11 +141,6 @@ public final class FailoverRouter implements Router, AutoCloseable {
         }
     }
 
-    /** Whether any endpoint is unusable because of this client's settings, such as its certificate. */
-    public boolean hasMisconfiguredEndpoint() {
-        return problems.isAnyMisconfigured();
-    }
-
     @Override
     public boolean isRemote() {
         return true;

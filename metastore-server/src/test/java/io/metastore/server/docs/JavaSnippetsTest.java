@@ -2,8 +2,10 @@ package io.metastore.server.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,7 +57,7 @@ class JavaSnippetsTest {
     }
 
     @Test
-    void otherSnippetsQuoteTheExamples() {
+    void otherSnippetsQuoteTheExamples() throws IOException {
         String examples = Repository.read(
                         Repository.files("metastore-server/metastore-embedded/examples", ".java").stream())
                 .replaceAll("\\s", "");
@@ -65,5 +67,13 @@ class JavaSnippetsTest {
                         .filter(block -> !block.contains("MetaStoreServer")))
                 .isNotEmpty()
                 .allMatch(block -> examples.contains(block.replaceAll("\\s", "")));
+
+        String manual = Files.readString(Repository.ROOT.resolve("docs/embedding.md"));
+        assertThat(Pattern.compile("(?m)\\| `([^`]+)` \\|$")
+                        .matcher(manual.substring(manual.indexOf("## Coming from jetcd"), manual.indexOf("## Recipes")))
+                        .results()
+                        .map(cell -> cell.group(1).replaceAll("\\s", "")))
+                .isNotEmpty()
+                .allMatch(examples::contains);
     }
 }

@@ -32,7 +32,8 @@ final class Errors {
     static MetaStoreException of(CallException failure, Object request) {
         String message = String.valueOf(failure.getMessage());
         // etcd's gRPC proxy has its own limit. Only the size tells this error from that for an oversized response.
-        if (request instanceof MessageLite sent && message.startsWith("trying to send message larger than max (" + sent.getSerializedSize() + " ")) {
+        if (request instanceof MessageLite sent
+                && message.startsWith("trying to send message larger than max (" + sent.getSerializedSize() + " ")) {
             return new RejectedException(Reason.INVALID_REQUEST, message);
         }
         boolean overloaded = failure.error() == EtcdError.TOO_MANY_REQUESTS

@@ -1,7 +1,6 @@
 package io.metastore.embedded.internal;
 
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.api.standby.StandbyStatusRequest;

@@ -1,10 +1,8 @@
 package io.metastore.embedded.internal;
 
-import java.util.concurrent.CompletableFuture;
-import io.metastore.internal.remote.CallException.Stage;
-import io.metastore.api.rpc.KVGrpc;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.WatchCancelRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
@@ -14,6 +12,7 @@ import io.metastore.api.rpc.WatchResponse;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.CallException.Stage;
 import io.metastore.internal.remote.Invoker;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -23,6 +22,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** One Watch call. It registers watches on a member, and routes the responses to them. */
@@ -130,12 +130,13 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
 
     /** The proxy reports neither a lost member nor a watch that it could not resume with an old token. A read reveals both. */
     private void checkUpstream(Keys readable) {
-        upstreamCheck = upstream.call(KVGrpc.getRangeMethod(), readable.countFirst()).whenComplete((read, failure) -> ifOpen(() -> {
-            if (failure != null || !hasCurrentToken()) {
-                String cause = failure == null ? "the token has expired" : failure.getMessage();
-                fail(CallException.unavailable("the proxy may have lost its watches: " + cause, Stage.SENT));
-            }
-        }));
+        upstreamCheck = upstream.call(KVGrpc.getRangeMethod(), readable.countFirst())
+                .whenComplete((read, failure) -> ifOpen(() -> {
+                    if (failure != null || !hasCurrentToken()) {
+                        String cause = failure == null ? "the token has expired" : failure.getMessage();
+                        fail(CallException.unavailable("the proxy may have lost its watches: " + cause, Stage.SENT));
+                    }
+                }));
     }
 
     private boolean expectsResponse() {

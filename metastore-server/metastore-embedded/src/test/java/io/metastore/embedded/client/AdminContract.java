@@ -40,7 +40,11 @@ abstract class AdminContract {
                         MemberStatus::leaderId,
                         MemberStatus::revision,
                         MemberStatus::quotaBytes)
-                .containsExactly(self.id(), self.id(), revision, admin.status().version().startsWith("3.5.") ? 0L : Backend.QUOTA);
+                .containsExactly(
+                        self.id(),
+                        self.id(),
+                        revision,
+                        admin.status().version().startsWith("3.5.") ? 0L : Backend.QUOTA);
 
         URI peerUrl = Ports.freeUrl();
         ClusterMember learner = admin.addLearner(peerUrl);
@@ -56,7 +60,8 @@ abstract class AdminContract {
     @Test
     void reclaimsAFullStore() throws Exception {
         byte[] value = new byte[1_000_000];
-        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(i -> backend.direct().put("k", value)))
+        assertThatThrownBy(() ->
+                        IntStream.range(0, 200).forEach(i -> backend.direct().put("k", value)))
                 .hasFieldOrPropertyWithValue("reason", Reason.NO_SPACE);
         await(() -> admin.alarms().contains(new Alarm(admin.status().memberId(), Alarm.Kind.NO_SPACE)));
 

@@ -1,25 +1,26 @@
 package io.metastore.embedded.client;
 
-import java.util.List;
-import java.util.function.IntFunction;
-import org.junit.jupiter.api.Test;
-import io.metastore.embedded.client.MetaStoreException.Reason;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.metastore.embedded.Checks;
-import io.metastore.embedded.testing.Ports;
-import java.time.Duration;
-import java.util.stream.IntStream;
-import java.util.concurrent.atomic.AtomicIntegerArray;
-import io.metastore.embedded.testing.TestCluster;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import io.metastore.embedded.MetaStore;
-import io.metastore.embedded.recipes.PrefixCache;
-import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.embedded.Checks;
+import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.recipes.PrefixCache;
+import io.metastore.embedded.testing.Ports;
+import io.metastore.embedded.testing.TestCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One client at the limits of a member with the default budget of 256 MiB, of a link, and of its own listeners. */
 @Isolated("leases expire on a starved machine")
@@ -29,7 +30,9 @@ class ClientLoadIT {
     }
 
     private static <T> List<T> all(int count, IntFunction<CompletableFuture<T>> request) {
-        return IntStream.range(0, count).mapToObj(request).toList().stream().map(CompletableFuture::join).toList();
+        return IntStream.range(0, count).mapToObj(request).toList().stream()
+                .map(CompletableFuture::join)
+                .toList();
     }
 
     @Test
@@ -40,7 +43,8 @@ class ClientLoadIT {
             AsyncMetaStoreClient async = client.async();
             AtomicIntegerArray events = new AtomicIntegerArray(10_000);
             all(10_000, i -> async.watch("k" + i, event -> events.incrementAndGet(i)));
-            List<Lease> leases = all(1000, i -> async.grantLease(Duration.ofSeconds(8)).thenApply(Lease::keepAlive));
+            List<Lease> leases =
+                    all(1000, i -> async.grantLease(Duration.ofSeconds(8)).thenApply(Lease::keepAlive));
             Lock lock = client.withLockTtl(Duration.ofSeconds(8)).lock("lock");
             Lease control = client.grantLease(Duration.ofSeconds(8));
 
@@ -96,7 +100,9 @@ class ClientLoadIT {
             client.watch("k", event -> quick.add(event.revision()));
             client.put("block", "");
 
-            List<Long> written = IntStream.range(0, 120).mapToObj(i -> client.put("k", new byte[100_000])).toList();
+            List<Long> written = IntStream.range(0, 120)
+                    .mapToObj(i -> client.put("k", new byte[100_000]))
+                    .toList();
 
             await(() -> quick.equals(written) && Checks.watchers(cluster.leader()) == 41);
             assertThat(lagging.isCurrent()).isFalse();

@@ -155,13 +155,20 @@ abstract class KeyValueContract {
     void queriesStayInTheirNamespace() throws Exception {
         MetaStoreClient app = client.withNamespace("a").withNamespace("pp/");
         List.of("app", "app/", "app0").forEach(key -> client.put(key, "outside"));
-        long old = app.commit(Txn.of(Op.put("a", "1"), Op.put("b", "1"), Op.put("c", "1"))).revision();
+        long old = app.commit(Txn.of(Op.put("a", "1"), Op.put("b", "1"), Op.put("c", "1")))
+                .revision();
         app.commit(Txn.of(Op.put("b", "2"), Op.delete("c")));
 
         assertThat(app.read(Query.range("", "b"))).extracting(KeyValue::key).containsExactly("a");
-        assertThat(app.read(Query.range("b", "").atRevision(old).inPagesOf(1))).extracting(KeyValue::value).containsExactly("1", "1");
-        assertThat(app.read(Query.prefix("").keysOnly())).extracting(KeyValue::value).containsExactly("", "");
-        assertThat(app.read(Query.key("b").serializable())).extracting(KeyValue::value).containsExactly("2");
+        assertThat(app.read(Query.range("b", "").atRevision(old).inPagesOf(1)))
+                .extracting(KeyValue::value)
+                .containsExactly("1", "1");
+        assertThat(app.read(Query.prefix("").keysOnly()))
+                .extracting(KeyValue::value)
+                .containsExactly("", "");
+        assertThat(app.read(Query.key("b").serializable()))
+                .extracting(KeyValue::value)
+                .containsExactly("2");
         assertThat(app.count(Query.prefix(""))).isEqualTo(2);
         assertThat(app.async().count(Query.prefix("").atRevision(old)).get()).isEqualTo(3);
         assertThat(client.count(Query.range("", "\0"))).isZero();

@@ -1,17 +1,18 @@
 package io.metastore.embedded.client;
 
-import java.util.Deque;
-import java.util.List;
-import java.util.ArrayDeque;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.internal.TempDirectory;
+import io.metastore.embedded.testing.Ports;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import io.metastore.embedded.testing.Ports;
-import io.metastore.embedded.internal.TempDirectory;
-import java.net.URI;
-import io.metastore.embedded.MetaStore;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 
 /** The path between the client under test and its member. {@code -Dclient.link=NAME} selects one. */
 enum Link {
@@ -83,13 +84,23 @@ enum Link {
     }
 
     private List<String> command(String front, String member, Path directory) throws IOException {
-        Path program = this == NGINX ? Path.of("/usr/sbin/nginx") : Path.of(System.getenv().getOrDefault("METASTORE_ETCD_BIN", ""), "etcd");
+        Path program = this == NGINX
+                ? Path.of("/usr/sbin/nginx")
+                : Path.of(System.getenv().getOrDefault("METASTORE_ETCD_BIN", ""), "etcd");
         assumeTrue(Files.isExecutable(program), program + " is not installed");
         if (this == GRPC_PROXY) {
-            return List.of(program.toString(), "grpc-proxy", "start", "--endpoints=" + member, "--listen-addr=" + front,
-                    "--advertise-client-url=" + front, "--data-dir=" + directory);
+            return List.of(
+                    program.toString(),
+                    "grpc-proxy",
+                    "start",
+                    "--endpoints=" + member,
+                    "--listen-addr=" + front,
+                    "--advertise-client-url=" + front,
+                    "--data-dir=" + directory);
         }
-        Files.writeString(directory.resolve("nginx.conf"), NGINX_CONFIG.replace("FRONT", front).replace("MEMBER", member));
+        Files.writeString(
+                directory.resolve("nginx.conf"),
+                NGINX_CONFIG.replace("FRONT", front).replace("MEMBER", member));
         return List.of(program.toString(), "-p", directory + "/", "-c", "nginx.conf", "-e", "stderr");
     }
 

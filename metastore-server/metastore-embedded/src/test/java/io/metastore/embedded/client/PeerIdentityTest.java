@@ -1,50 +1,56 @@
 package io.metastore.embedded.client;
 
-import io.metastore.api.standby.PromoteRequest;
-import io.metastore.embedded.testing.TestMember;
-import java.util.List;
-import java.nio.charset.StandardCharsets;
-import io.metastore.api.standby.StandbyStatusResponse;
-import io.grpc.ManagedChannel;
-import org.junit.jupiter.api.Test;
-import java.net.InetAddress;
-import io.metastore.embedded.testing.MetaStoreTest;
-import io.metastore.api.standby.StandbyGrpc;
-import io.metastore.embedded.client.MetaStoreException.Reason;
-import java.util.concurrent.LinkedBlockingQueue;
-import org.junit.jupiter.api.io.TempDir;
-import io.metastore.api.standby.StandbyStatusRequest;
-import java.nio.file.Files;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import java.nio.file.Path;
-import java.net.ServerSocket;
-import io.metastore.embedded.Checks;
-import io.metastore.embedded.testing.Ports;
-import java.time.Duration;
-import io.grpc.netty.NettyChannelBuilder;
-import java.util.stream.IntStream;
-import java.net.URI;
-import java.util.concurrent.BlockingQueue;
-import org.junit.jupiter.api.parallel.ExecutionMode;
-import io.metastore.embedded.testing.TestCluster;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.Map;
-import io.metastore.embedded.recipes.PrefixCache;
-import io.metastore.embedded.MetaStore;
-import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.parallel.Execution;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import io.metastore.api.standby.PromoteRequest;
+import io.metastore.api.standby.StandbyGrpc;
+import io.metastore.api.standby.StandbyStatusRequest;
+import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.embedded.Checks;
+import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.recipes.PrefixCache;
+import io.metastore.embedded.testing.MetaStoreTest;
+import io.metastore.embedded.testing.Ports;
+import io.metastore.embedded.testing.TestCluster;
+import io.metastore.embedded.testing.TestMember;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
 /** The client must know which server, and which cluster, is behind each address. */
 @Execution(ExecutionMode.CONCURRENT)
 class PeerIdentityTest {
     private final BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
 
     private static MetaStore start(String... flags) {
-        return MetaStore.inMemory().listen(Ports.freeUrl()).cluster("a", Map.of("a", Ports.freeUrl())).flags(flags).start();
+        return MetaStore.inMemory()
+                .listen(Ports.freeUrl())
+                .cluster("a", Map.of("a", Ports.freeUrl()))
+                .flags(flags)
+                .start();
     }
 
     private static URI urlOf(MetaStore store) {
@@ -83,7 +89,8 @@ class PeerIdentityTest {
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             client.watch("k", events::add);
             Lock lock = client.withLockTtl(Duration.ofMinutes(1)).lock("lock");
-            CompletableFuture<Lock> waiter = client.withLockTtl(Duration.ofMinutes(1)).async().lock("lock");
+            CompletableFuture<Lock> waiter =
+                    client.withLockTtl(Duration.ofMinutes(1)).async().lock("lock");
             await(() -> client.count(Query.prefix("lock/")) == 2);
             assertThat(client.put("k", "before")).isEqualTo(events.take().revision());
             promote(urlOf(standby));
@@ -101,11 +108,19 @@ class PeerIdentityTest {
     }
 
     private static void promote(URI standby) throws InterruptedException {
-        ManagedChannel channel = NettyChannelBuilder.forAddress(standby.getHost(), standby.getPort()).usePlaintext().build();
+        ManagedChannel channel = NettyChannelBuilder.forAddress(standby.getHost(), standby.getPort())
+                .usePlaintext()
+                .build();
         try {
             var stub = StandbyGrpc.newBlockingStub(channel);
-            await(() -> stub.status(StandbyStatusRequest.getDefaultInstance()).getState() == StandbyStatusResponse.State.FOLLOWING);
-            assertThat(stub.promote(PromoteRequest.newBuilder().setFence(true).setTimeoutMillis(60_000).build()).getError()).isEmpty();
+            await(() -> stub.status(StandbyStatusRequest.getDefaultInstance()).getState()
+                    == StandbyStatusResponse.State.FOLLOWING);
+            assertThat(stub.promote(PromoteRequest.newBuilder()
+                                    .setFence(true)
+                                    .setTimeoutMillis(60_000)
+                                    .build())
+                            .getError())
+                    .isEmpty();
         } finally {
             channel.shutdownNow();
         }
@@ -115,7 +130,9 @@ class PeerIdentityTest {
     void skipsAPeerPort() {
         try (MetaStore store = start();
                 RemoteClient wrong = MetaStore.connect(store.peerEndpoints())) {
-            assertThatThrownBy(() -> wrong.put("k", "")).isInstanceOf(RejectedException.class).hasMessageContaining("not an etcd client port");
+            assertThatThrownBy(() -> wrong.put("k", ""))
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContaining("not an etcd client port");
             Host.main(store.peerEndpoints().get(0) + "," + urlOf(store));
         }
     }
@@ -124,12 +141,20 @@ class PeerIdentityTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     void skipsTheSilentAddressOfAName(@TempDir Path directory) throws Exception {
-        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.2 my_store.test\n127.0.0.1 my_store.test\n");
+        Path hosts =
+                Files.writeString(directory.resolve("hosts"), "127.0.0.2 my_store.test\n127.0.0.1 my_store.test\n");
         try (MetaStore store = start();
-                ServerSocket silent = new ServerSocket(urlOf(store).getPort(), 50, InetAddress.getByName("127.0.0.2"))) {
-            Process host = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                            "-XX:TieredStopAtLevel=1", "-Djdk.net.hosts.file=" + hosts, "-cp", System.getProperty("java.class.path"),
-                            Host.class.getName(), "my_store.test:" + silent.getLocalPort())
+                ServerSocket silent =
+                        new ServerSocket(urlOf(store).getPort(), 50, InetAddress.getByName("127.0.0.2"))) {
+            Process host = new ProcessBuilder(
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
+                            "-XX:TieredStopAtLevel=1",
+                            "-Djdk.net.hosts.file=" + hosts,
+                            "-cp",
+                            System.getProperty("java.class.path"),
+                            Host.class.getName(),
+                            "my_store.test:" + silent.getLocalPort())
                     .redirectErrorStream(true)
                     .start();
             String output = new String(host.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -143,14 +168,17 @@ class PeerIdentityTest {
                 Relay advertised = new Relay(urlOf(stranger));
                 MetaStore store = start("--advertise-client-urls=http://" + advertised.endpoint());
                 Relay seed = new Relay(urlOf(store));
-                RemoteClient client = MetaStore.remote(seed.endpoint()).refreshEndpoints(Duration.ofMillis(20)).connect()) {
+                RemoteClient client = MetaStore.remote(seed.endpoint())
+                        .refreshEndpoints(Duration.ofMillis(20))
+                        .connect()) {
             client.put("k", "ours");
             await(() -> Checks.metric(urlOf(store), "grpc_server_started_total", "MemberList") > 1);
 
             seed.close();
 
             await(() -> advertised.connections() > 1);
-            assertThatThrownBy(() -> client.withTimeout(Duration.ofMillis(100)).get("k")).hasMessageContaining("another cluster");
+            assertThatThrownBy(() -> client.withTimeout(Duration.ofMillis(100)).get("k"))
+                    .hasMessageContaining("another cluster");
             advertised.redirect(urlOf(store));
             assertThat(client.get("k").map(KeyValue::value)).contains("ours");
         }
@@ -170,14 +198,20 @@ class PeerIdentityTest {
             member.kill();
             await(() -> states.contains(ConnectionState.DISCONNECTED));
             assertThat(cache.isCurrent()).isFalse();
-            assertRejected(Reason.UNAVAILABLE, () -> client.withTimeout(Duration.ofHours(1)).tryLock("lock", Duration.ZERO));
+            assertRejected(Reason.UNAVAILABLE, () -> client.withTimeout(Duration.ofHours(1))
+                    .tryLock("lock", Duration.ZERO));
 
             member.restart();
             await(cache::isCurrent);
             client.put("k", "");
         }
         subscription.whenClosed().get();
-        assertThat(states).containsSubsequence(ConnectionState.CONNECTED, ConnectionState.DISCONNECTED, ConnectionState.CONNECTED, ConnectionState.CLOSED);
+        assertThat(states)
+                .containsSubsequence(
+                        ConnectionState.CONNECTED,
+                        ConnectionState.DISCONNECTED,
+                        ConnectionState.CONNECTED,
+                        ConnectionState.CLOSED);
     }
 
     static final class Host {

@@ -1,21 +1,22 @@
 package io.metastore.embedded.client;
 
-import java.util.List;
-import io.metastore.embedded.recipes.Registration;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.LinkedBlockingQueue;
+import static io.metastore.embedded.Checks.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.metastore.embedded.Checks;
+import io.metastore.embedded.recipes.LeaderLatch;
+import io.metastore.embedded.recipes.LeaderObserver;
+import io.metastore.embedded.recipes.LeaderObserver.Leader;
+import io.metastore.embedded.recipes.PrefixCache;
+import io.metastore.embedded.recipes.Registration;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import io.metastore.embedded.recipes.LeaderObserver;
-import io.metastore.embedded.recipes.PrefixCache;
-import java.util.Optional;
-import io.metastore.embedded.recipes.LeaderLatch;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.metastore.embedded.Checks.await;
-import io.metastore.embedded.recipes.LeaderObserver.Leader;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 
 abstract class RecipeContract {
     private static final Duration TTL = Duration.ofHours(1);
@@ -107,15 +108,21 @@ abstract class RecipeContract {
                 LeaderObserver observer = LeaderObserver.start(app, "job", leader -> {});
                 Registration registration = Registration.start(app, "nodes/me", "", TTL);
                 PrefixCache cache = PrefixCache.start(app, "nodes/")) {
-            await(() -> latch.leadership().isPresent() && registration.isRegistered() && observer.leader().isPresent());
+            await(() -> latch.leadership().isPresent()
+                    && registration.isRegistered()
+                    && observer.leader().isPresent());
             Leadership term = latch.leadership().orElseThrow();
 
             backend.restart();
 
-            assertThat(app.commit(Txn.when(term.guard()).then(Op.put("nodes/new", ""))).succeeded()).isTrue();
+            assertThat(app.commit(Txn.when(term.guard()).then(Op.put("nodes/new", "")))
+                            .succeeded())
+                    .isTrue();
             await(() -> cache.entries().size() == 2 && cache.isCurrent());
             assertThat(cache.entries()).extracting(KeyValue::key).containsExactly("nodes/me", "nodes/new");
-            assertThat(observer.leader().map(Leader::value)).isEqualTo(client.leader("app/job")).contains("inside");
+            assertThat(observer.leader().map(Leader::value))
+                    .isEqualTo(client.leader("app/job"))
+                    .contains("inside");
         }
         assertThat(client.scan("app/")).extracting(KeyValue::key).containsExactly("app/nodes/new");
     }

@@ -1,23 +1,23 @@
 package io.metastore.embedded.client;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.BlockingQueue;
-import java.util.Arrays;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A TCP proxy in front of one member, which can slow the link, or discard the responses on its open connections. */
 public final class Relay implements AutoCloseable {
@@ -100,7 +100,8 @@ public final class Relay implements AutoCloseable {
             byte[] buffer = new byte[8192];
             for (int read; (read = from.getInputStream().read(buffer)) > 0; ) {
                 long nanos = (long) (read * 1e9 / bytesPerSecond);
-                TimeUnit.NANOSECONDS.sleep(busyUntil.updateAndGet(busy -> Math.max(busy, System.nanoTime()) + nanos) - System.nanoTime());
+                TimeUnit.NANOSECONDS.sleep(
+                        busyUntil.updateAndGet(busy -> Math.max(busy, System.nanoTime()) + nanos) - System.nanoTime());
                 inFlight.add(new Chunk(Arrays.copyOf(buffer, read), System.nanoTime() + delay.toNanos()));
             }
         } finally {

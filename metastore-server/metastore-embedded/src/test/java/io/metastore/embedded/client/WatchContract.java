@@ -1,7 +1,5 @@
 package io.metastore.embedded.client;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Map;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;

@@ -1,29 +1,24 @@
 package io.metastore.embedded.recipes;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.embedded.MetaStore;
-import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Leadership;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RemoteClient;
-import io.metastore.embedded.recipes.LeaderObserver.Leader;
 import io.metastore.embedded.testing.MetaStoreTest;
 import io.metastore.embedded.testing.TestCluster;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @MetaStoreTest(auth = true)
 class RecipeTest {
@@ -70,7 +65,9 @@ class RecipeTest {
     @Test
     void closedWaitersHaveLeftTheQueue(URI endpoint, MetaStoreClient other) throws Exception {
         other.campaign("job", "leader");
-        try (RemoteClient client = MetaStore.remote(List.of(endpoint)).credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD).connect()) {
+        try (RemoteClient client = MetaStore.remote(List.of(endpoint))
+                .credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD)
+                .connect()) {
             LeaderLatch latch = LeaderLatch.start(client, "job", "latch");
             client.async().campaign("job", "plain");
             await(() -> other.scan("job/").count() == 3);

@@ -50,6 +50,7 @@ import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -372,12 +373,13 @@ public final class RaftNode implements AutoCloseable {
 
     /**
      * Like {@link #snapshotNow}, but also replaces a snapshot that is up to date, to release its files. That needs a new
-     * entry, for which this method blocks up to a second. If none is applied, the up-to-date snapshot stays.
+     * entry, for which this method blocks up to the read timeout. If none is applied, the up-to-date snapshot stays.
      *
      * @param proposeNoOp proposes an entry that changes nothing; on a follower it must forward the entry to the leader
      */
     public CompletableFuture<Void> replaceSnapshot(Runnable proposeNoOp) throws InterruptedException {
-        SnapshotReplacement.prepare(this::appliedIndex, proposeNoOp);
+        SnapshotReplacement.prepare(
+                this::appliedIndex, proposeNoOp, leadership().hasLeader() ? config.readTimeout() : Duration.ZERO);
         return snapshots.request();
     }
 

@@ -11,6 +11,7 @@ import io.metastore.server.systemd.ServiceManager;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
@@ -20,7 +21,7 @@ public final class Main {
     private static final int EXIT_FATAL = 3;
 
     /** Limits each step of a shutdown. The whole shutdown takes as long as the disk needs. */
-    private static final long STOP_STEP_SECONDS = 20;
+    private static final long STOP_STEP_SECONDS = 40;
 
     private Main() {}
 
@@ -71,6 +72,11 @@ public final class Main {
                     } catch (InterruptedException stopped) {
                         return;
                     }
+                    // On another thread, because the output may be what is blocked.
+                    CompletableFuture.runAsync(() -> System.err.println(
+                                    "metastore: the shutdown is stuck at " + List.of(stopping.getStackTrace())))
+                            .completeOnTimeout(null, 1, TimeUnit.SECONDS)
+                            .join();
                     Runtime.getRuntime().halt(Commands.EXIT_FAILURE);
                 },
                 "stop-guard");

@@ -61,6 +61,9 @@ final class CallAdmission extends Http2FrameListenerDecorator {
 
     final Admission shared;
 
+    /** The bytes of large requests so far. Its calls share the bandwidth, so the connection shows the progress. */
+    long receivedBytes;
+
     /** The client's IP address. All Unix domain socket clients count as one. */
     final Object address;
 

@@ -27,7 +27,7 @@ final class CallInput {
 
     private static final int MAX_DEFLATE_RATIO = 1032;
 
-    /** A sender has to advance by this much to count as making progress. */
+    /** A connection has to advance by this much to count as making progress. */
     private static final int PROGRESS_BYTES = 512 << 10;
 
     /** A compressed Lock or Campaign request up to this size is assumed to be small after decompression too. */
@@ -59,6 +59,7 @@ final class CallInput {
     private @Nullable CompletableFuture<Void> turn;
     private @Nullable ByteBuf heldBack;
     private @Nullable StallTimer progress;
+    private @Nullable StallTimer linkProgress;
     private boolean recountScheduled;
     private boolean ended;
     private boolean closed;
@@ -112,6 +113,7 @@ final class CallInput {
                 int bytes = (int) Math.min(missingBytes, data.writerIndex() - at);
                 at += bytes;
                 missingBytes -= bytes;
+                connection.receivedBytes += reservedBytes > 0 ? bytes : 0;
                 if (missingBytes == 0 && kind != Kind.UNARY) {
                     releaseReserved();
                 }
@@ -228,10 +230,12 @@ final class CallInput {
         if (reservedBytes == 0 || ended) {
             return;
         }
-        if (progress == null) {
+        if (progress == null || linkProgress == null) {
+            linkProgress = new StallTimer();
             progress = new StallTimer();
         }
-        if (progress.isStalledAt(missingBytes / PROGRESS_BYTES)) {
+        boolean slowLink = linkProgress.isStalledAt(connection.receivedBytes / PROGRESS_BYTES);
+        if (progress.isStalledAt(missingBytes / MIN_RESERVED_BYTES) || slowLink) {
             shared.requests.refused();
             connection.abort(stream, connection.overloaded(stream.id()));
         }

@@ -7,6 +7,7 @@ import io.metastore.raft.Leadership;
 import io.metastore.raft.ReplicatedStateMachine;
 import io.metastore.raft.SnapshotWork;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
+import io.metastore.server.diagnostics.slowlog.WorkClocks;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Key;
@@ -203,8 +204,8 @@ public final class Applier implements ReplicatedStateMachine {
         return appliedCommands.get();
     }
 
-    long workedNanos(long now) {
-        return slow.clocks().apply().nanos(now);
+    WorkClocks clocks() {
+        return slow.clocks();
     }
 
     private void commit(CommittedEntry last) {

@@ -8,6 +8,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.raft.Leadership;
+import io.metastore.server.peer.PeerTraffic;
 import io.metastore.server.scheduler.ClientConnection;
 import io.metastore.server.scheduler.WriteCost;
 import io.metastore.server.scheduler.WriteWindow;
@@ -75,13 +77,20 @@ public final class ClientWrites implements WriteWindow.Pipeline {
     }
 
     @Override
-    public long term() {
-        return replica.raft().leadership().term();
+    public long epoch() {
+        Leadership now = replica.raft().leadership();
+        PeerTraffic link = now.self() ? null : replica.peers().traffic().get(now.leaderMemberId());
+        return (now.term() << Integer.SIZE) + (link == null ? 0 : link.disconnects());
+    }
+
+    @Override
+    public long fsyncNanos() {
+        return replica.applier().clocks().fsync().usualNanos();
     }
 
     @Override
     public long applyNanos(long now) {
-        return replica.applier().workedNanos(now);
+        return replica.applier().clocks().apply().nanos(now);
     }
 
     @Override

@@ -15,7 +15,10 @@ import java.util.function.LongSupplier;
  * behind itself. A client's own tasks start in order. Thread-safe.
  */
 public final class FairLane {
-    private static final int MAX_QUEUED_PER_CLIENT = 10_000;
+    private static final int MAX_QUEUED = 10_000;
+
+    /** A client can queue this many tasks even in a full lane. */
+    private static final int RESERVED_PER_CLIENT = 16;
 
     private static final class Flow {
         final Object client;
@@ -40,6 +43,7 @@ public final class FairLane {
     private final TreeSet<Flow> ready =
             new TreeSet<>(Comparator.<Flow>comparingLong(flow -> flow.usedNanos).thenComparingLong(flow -> flow.turn));
     private int workers;
+    private int queued;
     private long turns;
 
     /** The time that a client with an equal share would have used. New clients start here, so none can save up time. */
@@ -67,10 +71,11 @@ public final class FairLane {
     public void execute(Object client, Runnable task) {
         synchronized (this) {
             Flow flow = flows.computeIfAbsent(client, key -> new Flow(key, fairNanos));
-            if (flow.tasks.size() >= MAX_QUEUED_PER_CLIENT) {
+            if (queued >= MAX_QUEUED && flow.tasks.size() >= RESERVED_PER_CLIENT) {
                 throw new RejectedExecutionException("too many queued requests");
             }
             flow.tasks.add(task);
+            queued++;
             if (flow.tasks.size() == 1) {
                 flow.usedNanos = Math.max(flow.usedNanos, fairNanos);
                 requeue(flow);
@@ -94,6 +99,7 @@ public final class FairLane {
                     return;
                 }
                 task = flow.tasks.remove();
+                queued--;
                 flow.running++;
                 // Time that no other client wanted is no debt.
                 fairNanos = Math.max(fairNanos, flow.usedNanos);

@@ -3,10 +3,11 @@ package io.metastore.server.scheduler;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -16,18 +17,21 @@ import java.util.function.Supplier;
  * @param verifiers run certificate checks and the TLS engine's other tasks, off the event loops
  */
 public record Handshakes(FairLane turns, Executor verifiers) {
-    /** A handshake that takes longer waits for its client, and must not keep others from starting. */
-    private static final long TURN_MILLIS = 20;
+    /** After the work of this side, a turn waits this long for the client. A distant one must not keep others waiting. */
+    private static final long CLIENT_MILLIS = 3;
 
     /** Calls {@code start} on the channel's event loop when it is its turn. The result completes with the handshake. */
     public void admit(Channel channel, Supplier<Future<?>> start) {
         Object client = channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getAddress() : this;
         turns.execute(client, () -> {
-            CountDownLatch done = new CountDownLatch(1);
             try {
-                channel.eventLoop().execute(() -> start.get().addListener(result -> done.countDown()));
-                var unused = done.await(TURN_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (InterruptedException | RejectedExecutionException closing) {
+                Future<?> handshake = channel.eventLoop().submit(start::get).get();
+                // The certificate checks of earlier handshakes go first.
+                CompletableFuture.runAsync(() -> {}, verifiers).get();
+                handshake.await(CLIENT_MILLIS);
+            } catch (ExecutionException | CancellationException | RejectedExecutionException closing) {
+                channel.close();
+            } catch (InterruptedException closing) {
                 Thread.currentThread().interrupt();
             }
         });

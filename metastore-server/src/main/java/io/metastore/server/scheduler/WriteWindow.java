@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 
 /**
  * Limits the work that one connection has in the Raft pipeline, where nothing can overtake. Its other writes wait here,
- * so a flood queues behind itself, and a write whose caller has left is dropped. Small writes have their own queue. Confined
+ * so a flood queues behind itself, and a write whose caller has left is dropped. Small, large and range writes queue apart. Confined
  * to the connection's event loop.
  */
 public final class WriteWindow {
@@ -32,7 +32,11 @@ public final class WriteWindow {
     public interface Pipeline {
         long nanoTime();
 
-        long term();
+        /** Changes whenever proposals may have been lost. */
+        long epoch();
+
+        /** The usual duration of an fsync of the log. */
+        long fsyncNanos();
 
         /** The total time that the apply thread has worked. */
         long applyNanos(long now);
@@ -45,7 +49,7 @@ public final class WriteWindow {
     public abstract static class Write {
         private final WriteCost cost;
         private long chargedNanos;
-        private long term;
+        private long epoch;
         private long startNanos;
         private long applyNanosAtStart;
 
@@ -72,8 +76,11 @@ public final class WriteWindow {
     private final Pipeline pipeline;
     private final Executor later;
     private final Flow small = new Flow();
-    private final Flow costly = new Flow();
-    private long term;
+    private final Flow large = new Flow();
+    private final Flow ranges = new Flow();
+    private final List<Flow> flows = List.of(small, large, ranges);
+    private long minLatencyNanos;
+    private long epoch;
     private long roundTripNanos;
     private long latencyNanos;
 
@@ -94,7 +101,7 @@ public final class WriteWindow {
     }
 
     public void submit(Write write) {
-        checkTerm();
+        checkEpoch();
         Flow flow = flowOf(write);
         if (flow.waiting.isEmpty() && isOpen(flow)) {
             start(flow, write);
@@ -107,7 +114,7 @@ public final class WriteWindow {
     /** Releases the window. The apply time is negative if the write was not applied. */
     public void completed(Write write, long applyNanos) {
         Flow flow = flowOf(write);
-        if (write.term == term) {
+        if (write.epoch == epoch) {
             flow.inFlightNanos -= write.chargedNanos;
         }
         if (applyNanos >= 0) {
@@ -123,6 +130,9 @@ public final class WriteWindow {
         // The window at most doubles per round trip, so that one pause does not open it.
         roundTripNanos = Math.min(idle, roundTripNanos + write.chargedNanos / ROUND_TRIPS);
         latencyNanos = Math.min(latency, MAX_MARGIN_NANOS);
+        if (!write.cost.unbounded()) {
+            minLatencyNanos = minLatencyNanos == 0 ? latency : Math.min(minLatencyNanos, latency);
+        }
         commandsIfAlone++;
         if (!write.cost.unbounded()) {
             return;
@@ -131,24 +141,27 @@ public final class WriteWindow {
         if (applyNanos >= LONG_APPLY_NANOS) {
             if (pipeline.commands() > commandsIfAlone) {
                 // The other clients get the apply thread for as long as this one had it.
-                costly.paused = true;
-                costly.resumeNanos = now + Math.min(applyNanos, MAX_PAUSE_NANOS);
+                ranges.paused = true;
+                ranges.resumeNanos = now + Math.min(applyNanos, MAX_PAUSE_NANOS);
             }
             commandsIfAlone = pipeline.commands();
         }
     }
 
     private Flow flowOf(Write write) {
-        return write.cost.isSmall() ? small : costly;
+        return write.cost.isSmall() ? small : write.cost.unbounded() ? ranges : large;
     }
 
     private boolean isOpen(Flow flow) {
         flow.paused = flow.paused && pipeline.nanoTime() - flow.resumeNanos < 0;
-        return !flow.paused && flow.inFlightNanos < MIN_WINDOW_NANOS + ROUND_TRIPS * roundTripNanos;
+        // A slow disk or link needs a larger window even while the apply thread is busy.
+        long unavoidable = Math.max(minLatencyNanos / WORK_PER_APPLY, pipeline.fsyncNanos());
+        return !flow.paused
+                && flow.inFlightNanos < MIN_WINDOW_NANOS + Math.max(unavoidable, ROUND_TRIPS * roundTripNanos);
     }
 
     private void start(Flow flow, Write write) {
-        write.term = term;
+        write.epoch = epoch;
         write.startNanos = pipeline.nanoTime();
         write.applyNanosAtStart = pipeline.applyNanos(write.startNanos);
         write.chargedNanos = Math.max(
@@ -178,18 +191,17 @@ public final class WriteWindow {
         }
     }
 
-    /** Writes that were lost with a leader complete only by their timeout, and must not hold the window until then. */
-    private void checkTerm() {
-        long current = pipeline.term();
-        if (current != term) {
-            term = current;
-            small.inFlightNanos = 0;
-            costly.inFlightNanos = 0;
+    /** Writes that were lost with a leader or link complete only by their timeout, and must not hold the window until then. */
+    private void checkEpoch() {
+        long current = pipeline.epoch();
+        if (current != epoch) {
+            epoch = current;
+            flows.forEach(flow -> flow.inFlightNanos = 0);
         }
     }
 
     private void scheduleSweep() {
-        if (!sweepScheduled && !(small.waiting.isEmpty() && costly.waiting.isEmpty())) {
+        if (!sweepScheduled && flows.stream().anyMatch(flow -> !flow.waiting.isEmpty())) {
             sweepScheduled = true;
             later.execute(this::sweep);
         }
@@ -197,9 +209,9 @@ public final class WriteWindow {
 
     private void sweep() {
         sweepScheduled = false;
-        checkTerm();
+        checkEpoch();
         long now = pipeline.nanoTime();
-        for (Flow flow : List.of(small, costly)) {
+        for (Flow flow : flows) {
             List<Write> expired = new ArrayList<>();
             flow.waiting.removeIf(write -> write.isExpiredAt(now) && expired.add(write));
             expired.forEach(Write::drop);

@@ -22,11 +22,12 @@ class WriteWindowTest implements WriteWindow.Pipeline {
             .build()));
 
     private long now;
-    private long term = 1;
+    private long epoch = 1;
     private long applyNanos;
     private long commands;
     private long deadline = Long.MAX_VALUE;
     private int dropped;
+    private long fsyncNanos;
     private final List<WriteWindow.Write> inFlight = new ArrayList<>();
     private final Queue<Runnable> timer = new ArrayDeque<>();
     private final WriteWindow window = new WriteWindow(this, timer::add);
@@ -37,8 +38,8 @@ class WriteWindowTest implements WriteWindow.Pipeline {
     }
 
     @Override
-    public long term() {
-        return term;
+    public long epoch() {
+        return epoch;
     }
 
     @Override
@@ -49,6 +50,11 @@ class WriteWindowTest implements WriteWindow.Pipeline {
     @Override
     public long commands() {
         return commands;
+    }
+
+    @Override
+    public long fsyncNanos() {
+        return fsyncNanos;
     }
 
     private void submit(WriteCost cost, int count) {
@@ -87,14 +93,14 @@ class WriteWindowTest implements WriteWindow.Pipeline {
     void floodKeepsThePipelineShortAndCompletes() {
         submit(PUT, 5000);
         while (!inFlight.isEmpty()) {
-            assertThat(inFlight).hasSizeLessThan(200);
+            assertThat(inFlight).hasSizeLessThan(250);
             applyAll(MILLI, 30_000);
         }
         assertThat(commands).isEqualTo(5000);
     }
 
     @Test
-    void windowGrowsOnASlowDisk() {
+    void windowGrowsOnASlowLink() {
         submit(PUT, 10_000);
         for (int i = 0; i < 3; i++) {
             applyAll(400 * MILLI, 30_000);
@@ -157,11 +163,19 @@ class WriteWindowTest implements WriteWindow.Pipeline {
         submit(DELETE, 100);
         List<WriteWindow.Write> lost = List.copyOf(inFlight);
         inFlight.clear();
-        term++;
+        epoch++;
         timer.remove().run();
         assertThat(inFlight).hasSize(4);
 
         lost.forEach(write -> window.completed(write, -1));
         assertThat(inFlight).hasSize(4);
+    }
+
+    @Test
+    void firstBurstSharesOneSlowFsync() {
+        fsyncNanos = 400 * MILLI;
+        submit(PUT, 5000);
+
+        assertThat(inFlight).hasSize(5000);
     }
 }

@@ -111,7 +111,7 @@ class JraftWorkaroundsTest {
     void snapshotReplacementWaitsForTheNewEntry() throws Exception {
         Iterator<Long> appliedIndexes = List.of(7L, 7L, 8L).iterator();
 
-        SnapshotReplacement.prepare(appliedIndexes::next, () -> {});
+        SnapshotReplacement.prepare(appliedIndexes::next, () -> {}, Duration.ofSeconds(1));
 
         assertThat(appliedIndexes).isExhausted();
     }

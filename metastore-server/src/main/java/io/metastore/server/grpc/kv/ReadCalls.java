@@ -177,6 +177,10 @@ public final class ReadCalls {
         }
 
         private void reply(EncodedResponse reply) {
+            if (caller == null && access.state().enabled()) {
+                run(); // auth was enabled while the read waited
+                return;
+            }
             access.requireUnchangedSince(caller);
             CompletableFuture<Void> turn = answer.reserve(reply.size());
             if (turn != null) {

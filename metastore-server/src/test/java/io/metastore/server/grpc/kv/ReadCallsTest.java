@@ -61,6 +61,7 @@ class ReadCallsTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
+    private String user = "root";
     private final Deque<Runnable> readers = new ArrayDeque<>();
     private final ResponseBudget budget = new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES);
     private final UnaryCalls calls = new UnaryCalls(
@@ -74,7 +75,7 @@ class ReadCallsTest {
             new ReadGate(null),
             new ReadLane(new FairLane(task -> readers.add(task), 8, 8, () -> 0), ReadLimit.NONE, null),
             new ResponseHeaders(11, 22, () -> 1),
-            new Access(state.auth(), new NoTokens(), connection -> "root"),
+            new Access(state.auth(), new NoTokens(), connection -> this.user),
             new RequestMetrics(new Metrics()));
 
     private static final class Call<Q extends MessageLite> extends ServerCall<Request<Q>, EncodedResponse> {
@@ -169,9 +170,7 @@ class ReadCallsTest {
         }
     }
 
-    /** The user may have lost permission for the data that was read. */
-    @Test
-    void aReadIsRefusedIfUsersOrRolesHaveChangedMeanwhile() {
+    private void enableAuth() {
         change(new AuthChange.AddUser(AuthUserAddRequest.newBuilder()
                 .setName("root")
                 .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
@@ -181,6 +180,28 @@ class ReadCallsTest {
                 .setRole("root")
                 .build()));
         change(new AuthChange.Enable());
+    }
+
+    @Test
+    void queuedReadIsCheckedIfAuthWasEnabledMeanwhile() {
+        user = "stranger";
+        var queued = sendRequest(
+                KVGrpc.getRangeMethod(),
+                reads::range,
+                RangeRequest.newBuilder()
+                        .setKey(copyFromUtf8("a"))
+                        .setSerializable(true)
+                        .build());
+        enableAuth();
+        runReaders();
+
+        assertThat(queued.closeStatuses).extracting(Status::getCode).containsExactly(Status.Code.PERMISSION_DENIED);
+    }
+
+    /** The user may have lost permission for the data that was read. */
+    @Test
+    void aReadIsRefusedIfUsersOrRolesHaveChangedMeanwhile() {
+        enableAuth();
         // A key that is not cached, so that the read waits for the pool.
         RangeRequest range = RangeRequest.newBuilder()
                 .setKey(copyFromUtf8("a"))

@@ -21,7 +21,14 @@ class MvccLayersTest {
     private static final List<String> LAYERS = List.of("record", "cache", "count", "index", "txn", "compaction");
 
     private static final Set<String> FACADE = Set.of(
-            "MvccStore", "WriteTxn", "PublishedReads", "Compactor", "KeyBrowser", "PrefixReader", "HistoryImport");
+            "MvccStore",
+            "WriteTxn",
+            "PublishedReads",
+            "Compactor",
+            "KeyBrowser",
+            "PrefixReader",
+            "HistoryImport",
+            "ReadLimit");
 
     @ArchTest
     static final ArchRule internalsStayInTheStore = noClasses()

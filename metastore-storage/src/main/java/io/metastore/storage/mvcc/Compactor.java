@@ -218,7 +218,7 @@ public final class Compactor implements AutoCloseable {
 
     /** Computes the compaction's hash, which needs the records that are about to be erased. */
     private KvHash hashBefore(Job job) {
-        KvHasher hasher = new KvHasher(ReadTxn.begin(store), job.from(), job.to());
+        KvHasher hasher = new KvHasher(store, ReadTxn.begin(store), job.from(), job.to());
         return new KvHash(hasher.hashCompaction(), job.from(), job.to());
     }
 

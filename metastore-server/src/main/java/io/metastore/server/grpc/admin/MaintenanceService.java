@@ -1,5 +1,6 @@
 package io.metastore.server.grpc.admin;
 
+import io.metastore.storage.internal.Pacer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Grpc;
 import io.grpc.Status;
@@ -252,7 +253,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         String version = storageVersion();
         ServerCallStreamObserver<SnapshotResponse> call = (ServerCallStreamObserver<SnapshotResponse>) client;
         SnapshotDigest digest = new SnapshotDigest(readers, state::appliedIndex);
-        new SnapshotStream(() -> state.backup(version), version, admin, call, digest, isOverNetwork()).start();
+        Pacer pacer = new Pacer(() -> state.appliedIndex() + state.store().operations().ranges());
+new SnapshotStream(() -> state.backup(version), version, admin, call, digest, pacer, isOverNetwork()).start();
     }
 
     /**

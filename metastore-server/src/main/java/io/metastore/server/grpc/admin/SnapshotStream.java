@@ -1,5 +1,6 @@
 package io.metastore.server.grpc.admin;
 
+import io.metastore.storage.internal.Pacer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -42,10 +43,7 @@ final class SnapshotStream {
      * Chunks per step, after which other tasks can use the admin thread.
      */
     private static final int PARTS_PER_STEP = 32;
-    /**
-     * Chunks between CPU yields. Yielding after each would starve the snapshot on a busy machine.
-     */
-    private static final int PARTS_PER_YIELD = 4;
+    
 
     private final Supplier<Backup> source;
     private final String version;
@@ -53,6 +51,7 @@ final class SnapshotStream {
     private final ServerCallStreamObserver<SnapshotResponse> client;
     private final boolean transportCopies;
     private final SnapshotDigest digest;
+private final Pacer pacer;
 
     // Owned by the running step.
     private @Nullable Backup backup;
@@ -83,13 +82,13 @@ final class SnapshotStream {
             String version,
             Executor admin,
             ServerCallStreamObserver<SnapshotResponse> client,
-            SnapshotDigest digest,
-            boolean transportCopies) {
+            SnapshotDigest digest, Pacer pacer, boolean transportCopies) {
         this.source = source;
         this.version = version;
         this.admin = admin;
         this.client = client;
         this.digest = digest;
+this.pacer = pacer;
         this.transportCopies = transportCopies;
     }
 
@@ -167,10 +166,7 @@ final class SnapshotStream {
 
     /**
      * Sends chunks while the transport is ready, and returns true when all are sent.
-     * <p>Yields the CPU every few chunks. A command passes through several threads that each run
-     * for microseconds, and each would otherwise wait milliseconds for our time slice to expire.
      */
-    @SuppressWarnings("ThreadPriorityCheck") // affects only latency
     private boolean send(Backup open) {
         for (int part = 0; part < PARTS_PER_STEP && left > 0; part++) {
             boolean isFull = part % PARTS_PER_READY_CHECK == 0 && !client.isReady();
@@ -190,9 +186,7 @@ final class SnapshotStream {
                 cancelled();
                 return false;
             }
-            if ((part + 1) % PARTS_PER_YIELD == 0) {
-                Thread.yield();
-            }
+            pacer.pace();
         }
         return left == 0;
     }

@@ -1,5 +1,6 @@
 package io.metastore.server.grpc.admin;
 
+import io.metastore.storage.internal.Pacer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -296,8 +297,7 @@ class SnapshotStreamTest {
                                             "3.7.0",
                                             Runnable::run,
                                             call,
-                                            digest,
-                                            transportCopies)
+                                            digest, new Pacer(state::appliedIndex), transportCopies)
                                     .start();
                         }
                     })

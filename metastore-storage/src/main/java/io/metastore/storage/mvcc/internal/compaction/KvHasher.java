@@ -1,5 +1,7 @@
 package io.metastore.storage.mvcc.internal.compaction;
 
+import io.metastore.storage.mvcc.internal.txn.StoreState;
+import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineReader;
@@ -31,7 +33,11 @@ public final class KvHasher {
     private static final byte[] SEED = "key".getBytes(StandardCharsets.US_ASCII);
     private static final int MIN_SET_BYTES = 64 << 10;
 
-    private final ReadTxn txn;
+    private static final int RECORDS_PER_PACE = 32;
+
+private final ReadTxn txn;
+private final Pacer pacer;
+private int steps;
     private final long compacted;
     private final long revision;
 
@@ -39,7 +45,8 @@ public final class KvHasher {
     /** The {@link RevisionBump}, until its record is hashed. */
     private long pendingBump;
 
-    public KvHasher(ReadTxn txn, long compacted, long revision) {
+    public KvHasher(StoreState store, ReadTxn txn, long compacted, long revision) {
+this.pacer = new Pacer(store::currentRevision);
         this.txn = txn;
 
         this.compacted = compacted;
@@ -119,7 +126,7 @@ public final class KvHasher {
             return;
         }
         try (HistoryCursor cursor = txn.history().walk(from, 0, to)) {
-            while (cursor.next() && !txn.isReplaced()) {
+            while (advance(cursor)) {
                 byte[] stored = cursor.stored();
                 RecordHeader record = RecordHeader.decode(stored, stored.length);
                 hashBumpUpTo(record.main());
@@ -136,7 +143,7 @@ public final class KvHasher {
     private @Nullable RevisionSet supersededIn(long from, long to, long upTo) {
         RevisionSet superseded = new RevisionSet();
         try (HistoryCursor cursor = txn.history().walk(from, 0, upTo)) {
-            while (cursor.next() && !txn.isReplaced()) {
+            while (advance(cursor)) {
                 RecordHeader record = cursor.record();
                 if (record.supersedes() && record.supersededMain() >= from && record.supersededMain() <= to) {
                     superseded.add(record.supersededMain(), record.supersededSub());
@@ -149,7 +156,12 @@ public final class KvHasher {
         return superseded;
     }
 
-    private long maxSetBytes() {
+    private boolean advance(HistoryCursor cursor) {
+if (++steps % RECORDS_PER_PACE == 0) { pacer.pace(); }
+return cursor.next() && !txn.isReplaced();
+}
+
+private long maxSetBytes() {
         return Math.max(MIN_SET_BYTES, txn.config().cacheBytes());
     }
 
@@ -172,7 +184,7 @@ public final class KvHasher {
         // Collect the puts first: a request has few puts, but may delete millions of keys.
         Map<Key, Long> subOfPut = new HashMap<>();
         try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
-            while (cursor.next() && !txn.isReplaced()) {
+            while (advance(cursor)) {
                 if (!cursor.record().tombstone()) {
                     subOfPut.put(cursor.change().key(), cursor.sub());
                 }
@@ -180,7 +192,7 @@ public final class KvHasher {
         }
         Set<Key> again = new HashSet<>();
         try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
-            while (cursor.next() && !txn.isReplaced()) {
+            while (advance(cursor)) {
                 if (cursor.record().tombstone()) {
                     Key key = cursor.change().key();
                     if (subOfPut.getOrDefault(key, -1L) > cursor.sub()) {

@@ -15,10 +15,16 @@ final class RecentBatches {
      */
     private static final int MAX_EVENTS = 1024;
 
-    private final int maxBytes;
+    /** The limit while no watcher catches up. Each young collection copies the retained events. */
+private static final int RESTING_BYTES = 64 << 10;
+
+private final int maxBytes;
     private final ArrayDeque<Batch> batches = new ArrayDeque<>();
     private long bytes;
     private int events;
+
+/** The number of further batches during which a watcher may return from catch-up. */
+private int wantedBatches;
 
     /**
      * Consecutive watchers usually have the same interest and start revision.
@@ -38,7 +44,9 @@ final class RecentBatches {
         bytes += batch.weight();
         events += batch.events().size();
         lastInterest = null;
-        while (bytes > maxBytes || events > MAX_EVENTS) {
+        int limit = wantedBatches > 0 ? maxBytes : Math.min(maxBytes, RESTING_BYTES);
+wantedBatches = Math.max(0, wantedBatches - 1);
+while (bytes > limit || events > MAX_EVENTS) {
             Batch oldest = batches.removeFirst();
             bytes -= oldest.weight();
             events -= oldest.events().size();
@@ -53,10 +61,11 @@ final class RecentBatches {
     }
 
     /**
-     * Whether all changes from this revision on are retained.
+     * Whether all changes from this revision on are retained. After a call, more are retained for a while.
      */
     boolean reachBackTo(long revision) {
-        Batch oldest = batches.peekFirst();
+        wantedBatches = MAX_EVENTS;
+Batch oldest = batches.peekFirst();
         return oldest != null && oldest.from() < revision;
     }
 

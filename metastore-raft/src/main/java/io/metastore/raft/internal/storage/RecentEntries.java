@@ -1,5 +1,6 @@
 package io.metastore.raft.internal.storage;
 
+import java.util.function.LongSupplier;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -16,13 +17,23 @@ public final class RecentEntries {
     /** Payload limit; the latest entry is kept regardless of size. Long-lived entries increase GC cost. */
     static final int MAX_BYTES = 1 << 20;
 
-    // All under the lock.
+    /** Followers rarely need older entries, so under a light load they are dropped before a collection promotes them. */
+static final long MAX_AGE_NANOS = 200_000_000;
+
+private final LongSupplier nanoTime;
+
+// All under the lock.
+private final long[] addedNanos = new long[MAX_ENTRIES];
     private final @Nullable LogEntry[] ring = new LogEntry[MAX_ENTRIES];
     private long first = 1;
     private long last;
     private long bytes;
 
-    /** Adds an entry, first clearing the cache if it is not consecutive. */
+    public RecentEntries() { this(System::nanoTime); }
+
+RecentEntries(LongSupplier nanoTime) { this.nanoTime = nanoTime; }
+
+/** Adds an entry, first clearing the cache if it is not consecutive. */
     synchronized void add(LogEntry entry) {
         long index = entry.getId().getIndex();
         if (index != last + 1) {
@@ -34,7 +45,14 @@ public final class RecentEntries {
             forget(first);
             first++;
         }
-        ring[slot(index)] = entry;
+        long now = nanoTime.getAsLong();
+// The previous entry stays, because the next AppendEntries carries its term.
+while (first < index - 1 && now - addedNanos[slot(first)] > MAX_AGE_NANOS) {
+forget(first);
+first++;
+}
+addedNanos[slot(index)] = now;
+ring[slot(index)] = entry;
         last = index;
     }
 

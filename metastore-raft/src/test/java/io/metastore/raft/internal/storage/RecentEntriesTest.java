@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class RecentEntriesTest {
 
-    private final RecentEntries recent = new RecentEntries();
+    private long nanos;
+private final RecentEntries recent = new RecentEntries(() -> nanos);
 
     private LogEntry add(long index, int bytes) {
         LogEntry entry = new LogEntry(EntryType.ENTRY_TYPE_DATA);
@@ -79,4 +80,14 @@ class RecentEntriesTest {
         recent.dropAfter(0);
         assertThat(recent.get(2)).isNull();
     }
+
+@Test
+void dropsOldEntriesExceptThePreviousOne() {
+add(1, 10);
+add(2, 10);
+nanos += RecentEntries.MAX_AGE_NANOS + 1;
+add(3, 10);
+assertThat(recent.get(1)).isNull();
+assertThat(recent.get(2)).isNotNull();
+}
 }

@@ -92,6 +92,14 @@ class LauncherTest {
     }
 
     @Test
+    void recordCacheGetsOnlySpareMemoryOffTheHeap() throws Exception {
+        write("proc/meminfo", "MemTotal: 16777216 kB\n");
+        assertThat(launch(Map.of(), "--memory-budget=256MiB")).contains(" -Dmetastore.slab.bytes=0 ");
+        assertThat(launch(Map.of(), "--memory-budget=2GiB"))
+                .contains(" -Xmx1024m -XX:MaxDirectMemorySize=795m ", " -Dmetastore.slab.bytes=" + (113 << 20) + " ");
+    }
+
+    @Test
     void memoryBudgetComesFromFlagVariableOrFile() throws Exception {
         String sized = " -Xmx90m -XX:MaxDirectMemorySize=60m ";
         assertThat(launch(Map.of(), "--memory-budget=268435456")).contains(sized);

@@ -37,6 +37,12 @@ final class TrainingLoad {
     private static final int CLIENTS = 4;
     private static final int KEYS = 1_000;
     private static final int SNAPSHOTS = 2;
+
+    /** Only the longest load, that of the single member, includes bulk requests. */
+    private static final int MIN_ROUNDS_FOR_BULK = 600;
+
+    private static final int BULK_KEYS = 16_000;
+    private static final int PUTS_PER_TXN = 100;
     private static final int MAX_FAILURES = 50;
     private static final ByteString SMALL = ByteString.copyFrom(new byte[256]);
     private static final ByteString LARGE = ByteString.copyFrom(new byte[5_000]);
@@ -70,6 +76,9 @@ final class TrainingLoad {
             long succeeded = 0;
             for (Future<Long> client : all) {
                 succeeded += client.get();
+            }
+            if (rounds >= MIN_ROUNDS_FOR_BULK) {
+                sendBulkRequests();
             }
             takeSnapshots();
             return succeeded;
@@ -126,6 +135,49 @@ final class TrainingLoad {
         kv.put(PutRequest.newBuilder().setKey(key).setLease(lease).build());
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
         MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
+    }
+
+    /** A member runs these rarely, and other requests wait for them, so they must not start in the interpreter. */
+    private void sendBulkRequests() {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+        LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(channel);
+        ByteString start = ByteString.copyFromUtf8("bulk/");
+        ByteString end = ByteString.copyFromUtf8("bulk0");
+        try {
+            long lease = leases.leaseGrant(
+                            LeaseGrantRequest.newBuilder().setTTL(600).build())
+                    .getID();
+            putBulkKeys(kv, lease);
+            leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+            putBulkKeys(kv, 0);
+            kv.range(RangeRequest.newBuilder()
+                    .setKey(start)
+                    .setRangeEnd(end)
+                    .setLimit(1)
+                    .setSortTarget(RangeRequest.SortTarget.VALUE)
+                    .setSortOrder(RangeRequest.SortOrder.ASCEND)
+                    .build());
+            kv.deleteRange(DeleteRangeRequest.newBuilder()
+                    .setKey(start)
+                    .setRangeEnd(end)
+                    .build());
+        } catch (StatusRuntimeException ignored) {
+            // Harmless: the first such request is only slower.
+        }
+    }
+
+    private static void putBulkKeys(KVGrpc.KVBlockingStub kv, long lease) {
+        for (int first = 0; first < BULK_KEYS; first += PUTS_PER_TXN) {
+            TxnRequest.Builder txn = TxnRequest.newBuilder();
+            for (int i = first; i < first + PUTS_PER_TXN; i++) {
+                txn.addSuccessBuilder()
+                        .getRequestPutBuilder()
+                        .setKey(ByteString.copyFromUtf8("bulk/" + i))
+                        .setValue(i % 16 == 0 ? LARGE : SMALL)
+                        .setLease(lease);
+            }
+            kv.txn(txn.build());
+        }
     }
 
     /** Repeated, because on a small store one call finishes before its methods become hot, and a large store needs them hot. */

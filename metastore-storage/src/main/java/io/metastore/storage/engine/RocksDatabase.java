@@ -275,12 +275,11 @@ final class RocksDatabase implements AutoCloseable {
 
     private List<ColumnFamilyDescriptor> descriptors(EngineConfig config, LRUCache cache) {
         BloomFilter bloom = own(new BloomFilter(10, false));
-        ColumnFamilyOptions plain =
-                own(familyOptions(textOptions(new Properties()), config, userKeyTable(cache, config)));
+        ColumnFamilyOptions plain = own(familyOptions(withInsertHints(), config, userKeyTable(cache, config)));
         BlockBasedTableConfig filtered =
                 userKeyTable(cache, config).setFilterPolicy(bloom).setWholeKeyFiltering(true);
         // A put of a new key looks it up first. Bloom filters let that lookup skip memtables as well as files.
-        ColumnFamilyOptions keys = own(familyOptions(textOptions(new Properties()), config, filtered)
+        ColumnFamilyOptions keys = own(familyOptions(withInsertHints(), config, filtered)
                 .setMemtablePrefixBloomSizeRatio(BUFFER_FILTER_SHARE)
                 .setMemtableWholeKeyFiltering(true));
         // A block that is half full ends before a record that does not fit, so a large value is read alone.
@@ -330,6 +329,13 @@ final class RocksDatabase implements AutoCloseable {
     private static ColumnFamilyOptions withBlobCache(long bytes) {
         Properties text = new Properties();
         text.setProperty("blob_cache", "{capacity=" + bytes + ";num_shard_bits=" + shardBits(bytes) + "}");
+        return textOptions(text);
+    }
+
+    /** Starts each memtable insert from the previous one's position, so that the keys of a range need no search each. */
+    private static ColumnFamilyOptions withInsertHints() {
+        Properties text = new Properties();
+        text.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.1");
         return textOptions(text);
     }
 

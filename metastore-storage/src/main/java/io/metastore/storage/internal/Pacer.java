@@ -10,54 +10,60 @@ import java.util.function.LongSupplier;
  * thread-safe.
  */
 public final class Pacer {
-private static final long SLICE_NANOS = 1_000_000;
-private static final int WORK_PER_REST = 4;
+    private static final long SLICE_NANOS = 1_000_000;
+    private static final int WORK_PER_REST = 4;
 
-/** A long gap between calls was mostly spent waiting, which earns no long rest. */
-private static final long MAX_REST_NANOS = 2_000_000;
+    /** A long gap between calls was mostly spent waiting, which earns no long rest. */
+    private static final long MAX_REST_NANOS = 2_000_000;
 
-/** Clients count as active for this long after a request. */
-private static final long ACTIVE_NANOS = 200_000_000;
+    /** Clients count as active for this long after a request. */
+    private static final long ACTIVE_NANOS = 200_000_000;
 
-private final LongSupplier requests;
-private final LongSupplier nanoTime;
-private final LongConsumer rest;
-private long seenRequests;
-private long activeUntil;
-private long sliceStart;
+    private final LongSupplier requests;
+    private final LongSupplier nanoTime;
+    private final LongConsumer rest;
+    private long seenRequests;
+    private long activeUntil;
+    private long sliceStart;
 
-/** Negative if the thread has woken late. */
-private long owedNanos;
+    /** Negative if the thread has woken late. */
+    private long owedNanos;
 
-/** @param requests changes when the member serves a request */
-public Pacer(LongSupplier requests) { this(requests, System::nanoTime, LockSupport::parkNanos); }
+    /** @param requests changes when the member serves a request */
+    public Pacer(LongSupplier requests) {
+        this(requests, System::nanoTime, LockSupport::parkNanos);
+    }
 
-Pacer(LongSupplier requests, LongSupplier nanoTime, LongConsumer rest) {
-this.requests = requests;
-this.nanoTime = nanoTime;
-this.rest = rest;
-seenRequests = requests.getAsLong();
-sliceStart = nanoTime.getAsLong();
-activeUntil = sliceStart;
-}
+    Pacer(LongSupplier requests, LongSupplier nanoTime, LongConsumer rest) {
+        this.requests = requests;
+        this.nanoTime = nanoTime;
+        this.rest = rest;
+        seenRequests = requests.getAsLong();
+        sliceStart = nanoTime.getAsLong();
+        activeUntil = sliceStart;
+    }
 
-/** Call between small steps of the job, without holding a lock that requests need. */
-public void pace() {
-long now = nanoTime.getAsLong();
-long worked = now - sliceStart;
-if (worked < SLICE_NANOS) { return; }
-sliceStart = now;
-long served = requests.getAsLong();
-if (served != seenRequests) {
-seenRequests = served;
-activeUntil = now + ACTIVE_NANOS;
-}
-if (now - activeUntil >= 0) { return; }
-owedNanos = Math.min(MAX_REST_NANOS, owedNanos + worked / WORK_PER_REST);
-if (owedNanos > 0) {
-rest.accept(owedNanos);
-sliceStart = nanoTime.getAsLong();
-owedNanos -= sliceStart - now;
-}
-}
+    /** Call between small steps of the job, without holding a lock that requests need. */
+    public void pace() {
+        long now = nanoTime.getAsLong();
+        long worked = now - sliceStart;
+        if (worked < SLICE_NANOS) {
+            return;
+        }
+        sliceStart = now;
+        long served = requests.getAsLong();
+        if (served != seenRequests) {
+            seenRequests = served;
+            activeUntil = now + ACTIVE_NANOS;
+        }
+        if (now - activeUntil >= 0) {
+            return;
+        }
+        owedNanos = Math.min(MAX_REST_NANOS, owedNanos + worked / WORK_PER_REST);
+        if (owedNanos > 0) {
+            rest.accept(owedNanos);
+            sliceStart = nanoTime.getAsLong();
+            owedNanos -= sliceStart - now;
+        }
+    }
 }

@@ -157,10 +157,12 @@ final class LeaseKeys {
 
     private static byte[] row(long leaseId, Key key) {
         byte[] keyBytes = key.bytes();
-        return ByteBuffer.allocate(Long.BYTES + keyBytes.length)
-                .putLong(leaseId)
-                .put(keyBytes)
-                .array();
+        byte[] row = new byte[Long.BYTES + keyBytes.length];
+        for (int i = 0; i < Long.BYTES; i++) {
+            row[i] = (byte) (leaseId >>> (Long.SIZE - Byte.SIZE * (i + 1)));
+        }
+        System.arraycopy(keyBytes, 0, row, Long.BYTES, keyBytes.length);
+        return row;
     }
 
     private Map<Key, Boolean> changesOf(long leaseId) {

@@ -10,19 +10,23 @@ import io.metastore.storage.mvcc.internal.cache.ValueLoader;
 import io.metastore.storage.mvcc.internal.compaction.Erasure;
 import io.metastore.storage.mvcc.internal.count.LiveDelta;
 import io.metastore.storage.mvcc.internal.index.PendingKeys;
+import io.metastore.storage.mvcc.internal.record.HeadRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyValues;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.Meta;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import io.metastore.storage.mvcc.internal.txn.AscendingReader;
 import io.metastore.storage.mvcc.internal.txn.ChangedRanges;
 import io.metastore.storage.mvcc.internal.txn.HeadSource;
 import io.metastore.storage.mvcc.internal.txn.PendingView;
 import io.metastore.storage.mvcc.internal.txn.RangeReader;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import io.metastore.storage.mvcc.internal.txn.StoreState;
+import io.metastore.storage.mvcc.internal.txn.TombstoneChunk;
 import io.metastore.storage.mvcc.internal.txn.TrackedBatch;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -55,12 +59,19 @@ public final class WriteTxn implements ReadView {
 
     private static final int LARGE_BATCH_BYTES = 1 << 20;
 
+    /** A deletion continues in {@link TombstoneChunk}s after one key per this many bytes of a chunk: 2,048 keys. */
+    private static final int CHUNK_BYTES_PER_DELETED_KEY = 3 << 10;
+
+    private static final int LOOKUP_KEYS = 1024;
+    private static final int LOOKUP_KEY_BYTES = 256 << 10;
+
     private final StoreState store;
     private final OperationCounts operations;
     private final Compactor compactor;
     private final ResponseHeap responses;
     private final EngineBatch batch;
     private final TrackedBatch otherRows;
+    private final TombstoneChunk tombstones;
     private final PendingKeys pending = new PendingKeys();
     private final byte[] scratch = new byte[RecordHeader.MAX_HEADER_BYTES];
 
@@ -96,6 +107,7 @@ public final class WriteTxn implements ReadView {
         this.store = store;
         this.batch = store.engine().newBatch();
         this.otherRows = new TrackedBatch(batch);
+        this.tombstones = new TombstoneChunk(store, otherRows);
         this.maxResponseBytes = store.config().maxReadBytes();
         reset();
     }
@@ -152,7 +164,7 @@ public final class WriteTxn implements ReadView {
             if (head == null) {
                 return 0;
             }
-            delete(head, deleted);
+            delete(head, 0, deleted);
             return 1;
         }
         long count = 0;
@@ -162,10 +174,31 @@ public final class WriteTxn implements ReadView {
         for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
             // The first values stay, so that a small deletion with prev_kv does not read them again.
             keptBytes += head.keyValueLength();
-            delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), deleted);
-            count++;
+            delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), count++, deleted);
         }
+        stageTombstones();
         return count;
+    }
+
+    /** Like {@link #deleteRange} for each of the keys, which must be strictly ascending. */
+    public void deleteKeys(Iterator<Key> keys, Consumer<Head> deleted) {
+        long count = 0;
+        while (keys.hasNext()) {
+            List<Key> page = new ArrayList<>();
+            for (long bytes = 0; page.size() < LOOKUP_KEYS && bytes < LOOKUP_KEY_BYTES && keys.hasNext(); ) {
+                Key key = keys.next();
+                page.add(key);
+                bytes += key.length();
+            }
+            done += page.size();
+            operations.deletes.add(page.size());
+            for (KeyVersion head : newestOf(page)) {
+                if (!head.isTombstone()) {
+                    delete(head, count++, deleted);
+                }
+            }
+        }
+        stageTombstones();
     }
 
     /**
@@ -410,6 +443,17 @@ public final class WriteTxn implements ReadView {
         putNewestVersions();
         store.stage(otherRows, pending, deltas);
         changedRanges.addAll(changes);
+        chunkStaged();
+    }
+
+    private void stageTombstones() {
+        if (tombstones.heapBytes() > 0) {
+            tombstones.stage(changedRanges);
+            chunkStaged();
+        }
+    }
+
+    private void chunkStaged() {
         stagedRevision = revision();
         streamsChanges = true;
         clearChunk();
@@ -448,6 +492,7 @@ public final class WriteTxn implements ReadView {
 
     private void clearChunk() {
         otherRows.clear();
+        tombstones.clear();
         pending.clear();
         changes = new ArrayList<>();
         deltas = new ArrayList<>();
@@ -466,11 +511,52 @@ public final class WriteTxn implements ReadView {
         return changed != null ? changed.head() : store.keys().newestForWriter(key);
     }
 
-    private void delete(KeyVersion head, @Nullable Consumer<Head> deleted) {
+    /** The newest versions of those ascending keys that have one. Stored versions are metadata only. */
+    private List<KeyVersion> newestOf(List<Key> keys) {
+        List<KeyVersion> found = new ArrayList<>(keys.size());
+        try (AscendingReader rows = keys.size() < AscendingReader.MIN_KEYS
+                ? null
+                : new AscendingReader(
+                        store.engine(),
+                        Bucket.KV,
+                        keys.get(0).bytes(),
+                        keys.get(keys.size() - 1).bytes())) {
+            for (Key key : keys) {
+                PendingKeys.Version changed = pending.isEmpty() ? null : pending.newest(key);
+                if (changed != null) {
+                    found.add(changed.head());
+                    continue;
+                }
+                byte[] stored = rows == null ? null : rows.tryGet(key.bytes());
+                KeyVersion head = stored == null
+                        ? store.keys().newestForWriter(key)
+                        : HeadRecord.decodeNumbers(key, stored, 0, stored.length, store.history());
+                if (head != null) {
+                    found.add(head.slim(store.history()));
+                }
+            }
+        }
+        return found;
+    }
+
+    /** @param earlier the keys that this operation has deleted; unless 0, it must end with {@link #stageTombstones} */
+    private void delete(KeyVersion head, long earlier, @Nullable Consumer<Head> deleted) {
         if (deleted != null) {
             deleted.accept(new Head(head));
         }
-        add(head.key(), KeyValues.encodeTombstone(head.key()), RecordHeader.Kind.TOMBSTONE, head);
+        if (earlier <= maxChunkBytes / CHUNK_BYTES_PER_DELETED_KEY) {
+            add(head.key(), KeyValues.encodeTombstone(head.key()), RecordHeader.Kind.TOMBSTONE, head);
+            return;
+        }
+        if (!pending.isEmpty()) {
+            stage();
+        }
+        tombstones.add(head, lastRevision + 1, sub++);
+        records++;
+        liveKeys--;
+        if (tombstones.heapBytes() > Math.min(maxChunkBytes, LATER_CHUNK_BYTES)) {
+            stageTombstones();
+        }
     }
 
     private KeyVersion add(Key key, byte[] keyValue, RecordHeader.Kind kind, @Nullable KeyVersion before) {

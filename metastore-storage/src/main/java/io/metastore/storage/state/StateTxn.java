@@ -251,9 +251,7 @@ public final class StateTxn {
      * Revokes a lease and deletes its keys, in key order and in one revision.
      */
     void revoke(long id) {
-        for (Key key : leases.scanKeysNow(id)) {
-            keys.deleteRange(KeyRange.ofKey(key), head -> detach(head.lease(), head.key()));
-        }
+        keys.deleteKeys(leases.scanKeysNow(id).iterator(), head -> detach(head.lease(), head.key()));
         leases.revoke(keys.batch(), id);
     }
 

@@ -16,15 +16,15 @@ final class RecentBatches {
     private static final int MAX_EVENTS = 1024;
 
     /** The limit while no watcher catches up. Each young collection copies the retained events. */
-private static final int RESTING_BYTES = 64 << 10;
+    private static final int RESTING_BYTES = 64 << 10;
 
-private final int maxBytes;
+    private final int maxBytes;
     private final ArrayDeque<Batch> batches = new ArrayDeque<>();
     private long bytes;
     private int events;
 
-/** The number of further batches during which a watcher may return from catch-up. */
-private int wantedBatches;
+    /** The number of further batches during which a watcher may return from catch-up. */
+    private int wantedBatches;
 
     /**
      * Consecutive watchers usually have the same interest and start revision.
@@ -45,8 +45,8 @@ private int wantedBatches;
         events += batch.events().size();
         lastInterest = null;
         int limit = wantedBatches > 0 ? maxBytes : Math.min(maxBytes, RESTING_BYTES);
-wantedBatches = Math.max(0, wantedBatches - 1);
-while (bytes > limit || events > MAX_EVENTS) {
+        wantedBatches = Math.max(0, wantedBatches - 1);
+        while (bytes > limit || events > MAX_EVENTS) {
             Batch oldest = batches.removeFirst();
             bytes -= oldest.weight();
             events -= oldest.events().size();
@@ -65,7 +65,7 @@ while (bytes > limit || events > MAX_EVENTS) {
      */
     boolean reachBackTo(long revision) {
         wantedBatches = MAX_EVENTS;
-Batch oldest = batches.peekFirst();
+        Batch oldest = batches.peekFirst();
         return oldest != null && oldest.from() < revision;
     }
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -126,5 +127,31 @@ class StagedBatchTest {
         store.reopen(StoreFixture.CONFIG.withCache(0, 0));
 
         assertThat(store.hash(0)).isEqualTo(inOnePass);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 10})
+    void largeDeletionStoresTheSameRecordsAsSingleDeletes(int stride) {
+        List<Key> keys = IntStream.range(0, KEYS + 100)
+                .filter(i -> i % stride == 0)
+                .mapToObj(i -> Key.of("a" + i))
+                .sorted()
+                .toList();
+        StoreFixture singly = new StoreFixture(new MemoryEngine());
+        singly.apply(txn -> putAll(txn, "a"));
+        singly.apply(txn -> keys.forEach(key -> txn.deleteRange(KeyRange.ofKey(key), null)));
+        store.apply(txn -> putAll(txn, "a"));
+        assertThat(store.mvcc.range(RangeQuery.of(KeyRange.ALL, 0)).kvs()).isEqualTo(KEYS);
+        Chunks.limit(store.mvcc, 30_000);
+
+        store.apply(txn -> txn.deleteKeys(keys.iterator(), head -> {}));
+
+        assertThat(rows(engine)).isEqualTo(rows(singly.engine));
+        assertThat(store.mvcc.range(RangeQuery.of(KeyRange.ALL, 0)).kvs()).isEqualTo(KEYS - KEYS / stride);
+        store.apply(txn -> assertThat(keys).allMatch(key -> txn.head(key) == null));
+        for (int digit = 0; digit < 10; digit++) {
+            KeyRange range = KeyRange.ofPrefix(Key.of("a" + digit));
+            assertThat(store.mvcc.count(range, 3)).isEqualTo(singly.mvcc.count(range, 3));
+        }
     }
 }

@@ -6,23 +6,23 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RecentBatchesTest {
-private final RecentBatches recent = new RecentBatches(2 << 20);
-private long revision;
+    private final RecentBatches recent = new RecentBatches(2 << 20);
+    private long revision;
 
-private void publish(int batches) {
-for (int i = 0; i < batches; i++, revision++) {
-recent.add(new Batch(revision, revision + 1, List.of(), 10_000, List.of()));
-}
-}
+    private void publish(int batches) {
+        for (int i = 0; i < batches; i++, revision++) {
+            recent.add(new Batch(revision, revision + 1, List.of(), 10_000, List.of()));
+        }
+    }
 
-@Test
-void retainsMuchOnlyWhileAWatcherCatchesUp() {
-publish(100);
-assertThat(recent.reachBackTo(revision - 50)).isFalse();
-publish(100);
-assertThat(recent.reachBackTo(revision - 50)).isTrue();
-publish(2000);
-assertThat(recent.reachBackTo(revision - 50)).isFalse();
-assertThat(recent.reachBackTo(revision - 2)).isTrue();
-}
+    @Test
+    void retainsMuchOnlyWhileAWatcherCatchesUp() {
+        publish(100);
+        assertThat(recent.reachBackTo(revision - 50)).isFalse();
+        publish(100);
+        assertThat(recent.reachBackTo(revision - 50)).isTrue();
+        publish(2000);
+        assertThat(recent.reachBackTo(revision - 50)).isFalse();
+        assertThat(recent.reachBackTo(revision - 2)).isTrue();
+    }
 }

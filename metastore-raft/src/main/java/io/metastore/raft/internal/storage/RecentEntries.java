@@ -1,8 +1,8 @@
 package io.metastore.raft.internal.storage;
 
-import java.util.function.LongSupplier;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import java.util.Arrays;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,22 +18,26 @@ public final class RecentEntries {
     static final int MAX_BYTES = 1 << 20;
 
     /** Followers rarely need older entries, so under a light load they are dropped before a collection promotes them. */
-static final long MAX_AGE_NANOS = 200_000_000;
+    static final long MAX_AGE_NANOS = 200_000_000;
 
-private final LongSupplier nanoTime;
+    private final LongSupplier nanoTime;
 
-// All under the lock.
-private final long[] addedNanos = new long[MAX_ENTRIES];
+    // All under the lock.
+    private final long[] addedNanos = new long[MAX_ENTRIES];
     private final @Nullable LogEntry[] ring = new LogEntry[MAX_ENTRIES];
     private long first = 1;
     private long last;
     private long bytes;
 
-    public RecentEntries() { this(System::nanoTime); }
+    public RecentEntries() {
+        this(System::nanoTime);
+    }
 
-RecentEntries(LongSupplier nanoTime) { this.nanoTime = nanoTime; }
+    RecentEntries(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
 
-/** Adds an entry, first clearing the cache if it is not consecutive. */
+    /** Adds an entry, first clearing the cache if it is not consecutive. */
     synchronized void add(LogEntry entry) {
         long index = entry.getId().getIndex();
         if (index != last + 1) {
@@ -46,13 +50,13 @@ RecentEntries(LongSupplier nanoTime) { this.nanoTime = nanoTime; }
             first++;
         }
         long now = nanoTime.getAsLong();
-// The previous entry stays, because the next AppendEntries carries its term.
-while (first < index - 1 && now - addedNanos[slot(first)] > MAX_AGE_NANOS) {
-forget(first);
-first++;
-}
-addedNanos[slot(index)] = now;
-ring[slot(index)] = entry;
+        // The previous entry stays, because the next AppendEntries carries its term.
+        while (first < index - 1 && now - addedNanos[slot(first)] > MAX_AGE_NANOS) {
+            forget(first);
+            first++;
+        }
+        addedNanos[slot(index)] = now;
+        ring[slot(index)] = entry;
         last = index;
     }
 

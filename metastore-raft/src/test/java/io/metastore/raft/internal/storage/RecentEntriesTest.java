@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 class RecentEntriesTest {
 
     private long nanos;
-private final RecentEntries recent = new RecentEntries(() -> nanos);
+    private final RecentEntries recent = new RecentEntries(() -> nanos);
 
     private LogEntry add(long index, int bytes) {
         LogEntry entry = new LogEntry(EntryType.ENTRY_TYPE_DATA);
@@ -81,13 +81,13 @@ private final RecentEntries recent = new RecentEntries(() -> nanos);
         assertThat(recent.get(2)).isNull();
     }
 
-@Test
-void dropsOldEntriesExceptThePreviousOne() {
-add(1, 10);
-add(2, 10);
-nanos += RecentEntries.MAX_AGE_NANOS + 1;
-add(3, 10);
-assertThat(recent.get(1)).isNull();
-assertThat(recent.get(2)).isNotNull();
-}
+    @Test
+    void dropsOldEntriesExceptThePreviousOne() {
+        add(1, 10);
+        add(2, 10);
+        nanos += RecentEntries.MAX_AGE_NANOS + 1;
+        add(3, 10);
+        assertThat(recent.get(1)).isNull();
+        assertThat(recent.get(2)).isNotNull();
+    }
 }

@@ -1,6 +1,5 @@
 package io.metastore.server.grpc.admin;
 
-import io.metastore.storage.internal.Pacer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Grpc;
 import io.grpc.Status;
@@ -41,6 +40,7 @@ import io.metastore.server.grpc.wire.UnaryResponse;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
+import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.DiskSpaceException;
@@ -253,8 +253,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         String version = storageVersion();
         ServerCallStreamObserver<SnapshotResponse> call = (ServerCallStreamObserver<SnapshotResponse>) client;
         SnapshotDigest digest = new SnapshotDigest(readers, state::appliedIndex);
-        Pacer pacer = new Pacer(() -> state.appliedIndex() + state.store().operations().ranges());
-new SnapshotStream(() -> state.backup(version), version, admin, call, digest, pacer, isOverNetwork()).start();
+        Pacer pacer = new Pacer(
+                () -> state.appliedIndex() + state.store().operations().ranges());
+        new SnapshotStream(() -> state.backup(version), version, admin, call, digest, pacer, isOverNetwork()).start();
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.metastore.server.grpc.admin;
 
-import io.metastore.storage.internal.Pacer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -8,6 +7,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.SnapshotResponse;
 import io.metastore.server.grpc.wire.GrpcErrors;
 import io.metastore.storage.backup.Backup;
+import io.metastore.storage.internal.Pacer;
 import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -43,7 +43,6 @@ final class SnapshotStream {
      * Chunks per step, after which other tasks can use the admin thread.
      */
     private static final int PARTS_PER_STEP = 32;
-    
 
     private final Supplier<Backup> source;
     private final String version;
@@ -51,7 +50,7 @@ final class SnapshotStream {
     private final ServerCallStreamObserver<SnapshotResponse> client;
     private final boolean transportCopies;
     private final SnapshotDigest digest;
-private final Pacer pacer;
+    private final Pacer pacer;
 
     // Owned by the running step.
     private @Nullable Backup backup;
@@ -82,13 +81,15 @@ private final Pacer pacer;
             String version,
             Executor admin,
             ServerCallStreamObserver<SnapshotResponse> client,
-            SnapshotDigest digest, Pacer pacer, boolean transportCopies) {
+            SnapshotDigest digest,
+            Pacer pacer,
+            boolean transportCopies) {
         this.source = source;
         this.version = version;
         this.admin = admin;
         this.client = client;
         this.digest = digest;
-this.pacer = pacer;
+        this.pacer = pacer;
         this.transportCopies = transportCopies;
     }
 

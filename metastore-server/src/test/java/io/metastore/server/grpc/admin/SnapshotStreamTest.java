@@ -1,6 +1,5 @@
 package io.metastore.server.grpc.admin;
 
-import io.metastore.storage.internal.Pacer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,6 +30,7 @@ import io.metastore.server.process.Eventually;
 import io.metastore.storage.backup.SnapshotStatus;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
@@ -297,7 +297,9 @@ class SnapshotStreamTest {
                                             "3.7.0",
                                             Runnable::run,
                                             call,
-                                            digest, new Pacer(state::appliedIndex), transportCopies)
+                                            digest,
+                                            new Pacer(state::appliedIndex),
+                                            transportCopies)
                                     .start();
                         }
                     })

@@ -5,7 +5,6 @@ import io.metastore.storage.mvcc.internal.record.HeadRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
-import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -58,12 +57,10 @@ final class CacheShard {
             int position = records.find(bytes, hash);
             if (position != KeyedBytes.NONE) {
                 records.touch(position);
-                int at = records.payloadAt(position);
-                byte[] chunk = records.chunk(position);
-                if (HeadRecord.isNumbersOnly(chunk, at)) {
+                if (!hasValue(position)) {
                     return null;
                 }
-                byte[] payload = Arrays.copyOfRange(chunk, at, at + records.payloadLength(position));
+                byte[] payload = records.payload(position);
                 return HeadRecord.decodeWhole(key, payload, 0, payload.length);
             }
             spilled = region == null ? SpillRegion.NONE : region.find(hash);
@@ -98,9 +95,8 @@ final class CacheShard {
         try {
             int position = records.find(bytes, hash);
             if (position != KeyedBytes.NONE) {
-                int at = records.payloadAt(position);
-                return HeadRecord.decodeNumbers(
-                        key, records.chunk(position), at, at + records.payloadLength(position), history);
+                byte[] payload = records.payload(position);
+                return HeadRecord.decodeNumbers(key, payload, 0, payload.length, history);
             }
             spilled = region == null ? SpillRegion.NONE : region.find(hash);
         } finally {
@@ -132,8 +128,7 @@ final class CacheShard {
                 return;
             }
             int position = records.find(key, hash);
-            if (position != KeyedBytes.NONE
-                    && !HeadRecord.isNumbersOnly(records.chunk(position), records.payloadAt(position))) {
+            if (position != KeyedBytes.NONE && hasValue(position)) {
                 return;
             }
             boolean canSpill = region != null && stored.length <= MAX_WRITTEN_BYTES;
@@ -183,11 +178,9 @@ final class CacheShard {
                 }
                 position = records.add(key, hash, length);
             }
-            byte[] chunk = records.chunk(position);
-            int at = records.payloadAt(position);
-            System.arraycopy(scratch, 0, chunk, at, headerLength);
+            records.write(position, 0, scratch, 0, headerLength);
             if (isWhole) {
-                System.arraycopy(head.buffer(), head.offset(), chunk, at + headerLength, head.keyValueLength());
+                records.write(position, headerLength, head.buffer(), head.offset(), head.keyValueLength());
             }
             records.setClean(position, false);
             records.setTouched(position, isSmall && !isNew);
@@ -196,17 +189,18 @@ final class CacheShard {
         }
     }
 
-    /** Like {@link #written}, but only drops the old version. */
-    void invalidate(byte[] key, int hash) {
-        stamps.incrementAndGet(stripe(hash));
+    /** Like {@link #written} for the keys with these hashes, but only drops the old versions. */
+    void invalidate(int[] hashes, int from, int to) {
         lock.lock();
         try {
-            int position = records.find(key, hash);
-            if (position != KeyedBytes.NONE) {
-                records.remove(position);
-            }
-            if (region != null) {
-                region.remove(hash);
+            for (int i = from; i < to; i++) {
+                int hash = hashes[i];
+                // Only this thread changes stamps, and readers compare them under the lock.
+                stamps.lazySet(stripe(hash), stamp(hash) + 1);
+                records.removeHash(hash);
+                if (region != null) {
+                    region.remove(hash);
+                }
             }
         } finally {
             lock.unlock();
@@ -222,8 +216,7 @@ final class CacheShard {
                 if (region != null) {
                     region.remove(hash);
                 }
-            } else if (RecordHeader.kindOf(records.chunk(position)[records.payloadAt(position)])
-                    == RecordHeader.Kind.TOMBSTONE) {
+            } else if (RecordHeader.kindOf(records.firstPayloadByte(position)) == RecordHeader.Kind.TOMBSTONE) {
                 records.remove(position);
                 if (region != null) {
                     region.remove(hash);
@@ -291,14 +284,16 @@ final class CacheShard {
 
     private int add(byte[] key, int hash, byte[] source, int from, int to) {
         int position = records.add(key, hash, to - from);
-        System.arraycopy(source, from, records.chunk(position), records.payloadAt(position), to - from);
+        records.write(position, 0, source, from, to - from);
         return position;
     }
 
+    private boolean hasValue(int position) {
+        return !HeadRecord.isNumbersOnly(records.firstPayloadByte(position));
+    }
+
     private boolean isKeptWhole(int position) {
-        return position != KeyedBytes.NONE
-                && records.isTouched(position)
-                && !HeadRecord.isNumbersOnly(records.chunk(position), records.payloadAt(position));
+        return position != KeyedBytes.NONE && records.isTouched(position) && hasValue(position);
     }
 
     /**

@@ -11,6 +11,7 @@ import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,9 +144,9 @@ public final class CurrentKeys {
     }
 
     /** Like {@link #written} for a large batch, whose versions would evict everything else from the cache. */
-    public void staged(KeyVersion head) {
+    public void staged(List<KeyVersion> heads) {
         lastLookupKey = null;
-        cache.invalidate(head.key());
+        cache.invalidate(heads);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.metastore.storage.mvcc.internal.cache;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -10,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A bounded map from keys to bytes. Not thread-safe.
  * <p>Constant replacement and eviction is the worst case for a generational GC: each entry is
- * promoted, and each overwritten reference must be scanned. Records are therefore packed into byte
- * chunks and indexed by an open-addressed table. When all chunks are full, the oldest is swept:
+ * promoted, and each overwritten reference must be scanned. Records are therefore packed into reused
+ * chunks ({@link Slabs}) and indexed by an open-addressed table. When all chunks are full, the oldest is swept:
  * records not accessed since its last sweep are evicted and offered to a listener.
  * <p>A record is identified by its position, which is valid until the next {@link #add} or {@link
  * #remove}.
@@ -55,7 +56,6 @@ final class KeyedBytes {
     private static final int STATE = 11;
     static final int HEADER_BYTES = 12;
 
-    private static final byte REMOVED = 0;
     /**
      * An identical copy is stored elsewhere.
      */
@@ -68,7 +68,7 @@ final class KeyedBytes {
      */
     interface EvictionListener {
         /** The whole record, {@code size} bytes in {@code chunk} from {@code at} on, which are overwritten afterwards. */
-        void evicted(int hash, byte[] chunk, int at, int size);
+        void evicted(int hash, ByteBuffer chunk, int at, int size);
 
         /**
          * Called after a run of evictions.
@@ -77,7 +77,7 @@ final class KeyedBytes {
 
         EvictionListener NONE = new EvictionListener() {
             @Override
-            public void evicted(int hash, byte[] chunk, int at, int size) {}
+            public void evicted(int hash, ByteBuffer chunk, int at, int size) {}
 
             @Override
             public void settle() {}
@@ -92,7 +92,9 @@ final class KeyedBytes {
      */
     private final int placeBits;
 
-    private final byte[] @Nullable [] chunks;
+    private final @Nullable ByteBuffer[] chunks;
+    private final Slabs slabs;
+    private final byte[] keyCopy = new byte[MAX_KEY_BYTES];
     private final int[] ends;
     // Each slot has the hash in its high half and the record's position, in 8-byte units across all
     // chunks, in its low half. Most misses thus touch no record. The length is a power of two.
@@ -100,15 +102,23 @@ final class KeyedBytes {
     private int records;
     private int current;
 
+    /** The chunks that have held records since the map was last empty. */
+    private int usedChunks;
+
     /**
      * Uses up to {@code maxBytes}, plus 16 to 32 bytes per record. Stores nothing if the limit is
      * below 16 KiB.
      */
     KeyedBytes(long maxBytes, EvictionListener evictions) {
+        this(maxBytes, evictions, Slabs.OF_PROCESS);
+    }
+
+    KeyedBytes(long maxBytes, EvictionListener evictions, Slabs slabs) {
+        this.slabs = slabs;
         this.evictions = evictions;
         chunkBytes = (int) Math.min(Long.highestOneBit(maxBytes / MIN_CHUNKS), MAX_CHUNK_BYTES);
         placeBits = Integer.numberOfTrailingZeros(chunkBytes / Long.BYTES);
-        chunks = new byte[chunkBytes < MIN_CHUNK_BYTES ? 0 : (int) Math.min(maxBytes / chunkBytes, MAX_CHUNKS)][];
+        chunks = new ByteBuffer[chunkBytes < MIN_CHUNK_BYTES ? 0 : (int) Math.min(maxBytes / chunkBytes, MAX_CHUNKS)];
         ends = new int[chunks.length];
     }
 
@@ -125,7 +135,7 @@ final class KeyedBytes {
      */
     static int part(int hash, int count) {
         // Use the highest bits, because the others index the shard's table.
-        return (hash >>> (Integer.numberOfLeadingZeros(count) + 1)) & (count - 1);
+        return (int) ((Integer.toUnsignedLong(hash) * count) >>> Integer.SIZE);
     }
 
     /**
@@ -150,11 +160,21 @@ final class KeyedBytes {
         int mask = table.length - 1;
         for (int slot = hash & mask; table[slot] != FREE; slot = (slot + 1) & mask) {
             long entry = table[slot];
-            if ((int) (entry >>> 32) == hash && isOf(key, chunk((int) entry), offset((int) entry))) {
+            if ((int) (entry >>> 32) == hash && hasKey((int) entry, key)) {
                 return (int) entry;
             }
         }
         return NONE;
+    }
+
+    private boolean hasKey(int position, byte[] key) {
+        ByteBuffer chunk = chunk(position);
+        int at = offset(position);
+        if (chunk.getShort(at + KEY_LENGTH) != key.length) {
+            return false;
+        }
+        chunk.get(at + HEADER_BYTES, keyCopy, 0, key.length);
+        return Arrays.equals(keyCopy, 0, key.length, key, 0, key.length);
     }
 
     /** Whether a record of such lengths may be added. */
@@ -174,18 +194,19 @@ final class KeyedBytes {
         if (2 * (records + 1) > table.length) {
             grow();
         }
-        byte[] chunk = chunks[current];
+        ByteBuffer chunk = chunks[current];
         if (chunk == null) {
-            chunk = new byte[chunkBytes];
+            chunk = slabs.allocate(chunkBytes);
             chunks[current] = chunk;
         }
         int at = ends[current];
-        INTS.set(chunk, at + HASH, hash);
-        INTS.set(chunk, at + PAYLOAD_LENGTH, payloadLength);
-        SHORTS.set(chunk, at + KEY_LENGTH, (short) key.length);
-        chunk[at + TOUCHED] = 0;
-        chunk[at + STATE] = DIRTY;
-        System.arraycopy(key, 0, chunk, at + HEADER_BYTES, key.length);
+        usedChunks = Math.max(usedChunks, current + 1);
+        chunk.putInt(at + HASH, hash);
+        chunk.putInt(at + PAYLOAD_LENGTH, payloadLength);
+        chunk.putShort(at + KEY_LENGTH, (short) key.length);
+        chunk.put(at + TOUCHED, (byte) 0);
+        chunk.put(at + STATE, DIRTY);
+        chunk.put(at + HEADER_BYTES, key);
         ends[current] += size;
         records++;
         int position = position(current, at);
@@ -193,11 +214,24 @@ final class KeyedBytes {
         return position;
     }
 
+    /** Removes the records of all keys with this hash. Faster than {@link #remove}, because it touches only the table. */
+    void removeHash(int hash) {
+        int mask = table.length - 1;
+        int slot = hash & mask;
+        while (table[slot] != FREE) {
+            if ((int) (table[slot] >>> 32) == hash) {
+                free(slot);
+                records--;
+            } else {
+                slot = (slot + 1) & mask;
+            }
+        }
+    }
+
     void remove(int position) {
-        byte[] chunk = chunk(position);
+        ByteBuffer chunk = chunk(position);
         int at = offset(position);
-        free(slotOf(intAt(chunk, at + HASH), position));
-        chunk[at + STATE] = REMOVED;
+        free(slotOf(chunk.getInt(at + HASH), position));
         records--;
     }
 
@@ -205,24 +239,38 @@ final class KeyedBytes {
      * Sets whether an identical copy is stored elsewhere.
      */
     void setClean(int position, boolean clean) {
-        chunk(position)[offset(position) + STATE] = clean ? CLEAN : DIRTY;
+        chunk(position).put(offset(position) + STATE, clean ? CLEAN : DIRTY);
     }
 
-    /**
-     * The array that holds the payload: {@link #payloadLength} bytes at {@link #payloadAt}.
-     */
-    byte[] chunk(int position) {
-        byte[] chunk = chunks[position >>> placeBits];
+    /** Returns a copy of the payload. */
+    byte[] payload(int position) {
+        byte[] payload = new byte[payloadLength(position)];
+        chunk(position).get(payloadAt(position), payload);
+        return payload;
+    }
+
+    byte firstPayloadByte(int position) {
+        return chunk(position).get(payloadAt(position));
+    }
+
+    /** Overwrites the payload from {@code offset} on. */
+    void write(int position, int offset, byte[] source, int from, int length) {
+        chunk(position).put(payloadAt(position) + offset, source, from, length);
+    }
+
+    ByteBuffer chunk(int position) {
+        ByteBuffer chunk = chunks[position >>> placeBits];
         assert chunk != null : "record in an unallocated chunk";
         return chunk;
     }
 
-    int payloadAt(int position) {
-        return payloadAt(chunk(position), offset(position));
+    private int payloadAt(int position) {
+        int at = offset(position);
+        return at + HEADER_BYTES + chunk(position).getShort(at + KEY_LENGTH);
     }
 
     int payloadLength(int position) {
-        return intAt(chunk(position), offset(position) + PAYLOAD_LENGTH);
+        return chunk(position).getInt(offset(position) + PAYLOAD_LENGTH);
     }
 
     /**
@@ -233,11 +281,11 @@ final class KeyedBytes {
     }
 
     void setTouched(int position, boolean touched) {
-        chunk(position)[offset(position) + TOUCHED] = (byte) (touched ? 1 : 0);
+        chunk(position).put(offset(position) + TOUCHED, (byte) (touched ? 1 : 0));
     }
 
     boolean isTouched(int position) {
-        return chunk(position)[offset(position) + TOUCHED] != 0;
+        return chunk(position).get(offset(position) + TOUCHED) != 0;
     }
 
     int size() {
@@ -248,20 +296,18 @@ final class KeyedBytes {
      * Whether adding a record of this size would evict others.
      */
     boolean isFullFor(int keyLength, int payloadLength) {
-        return chunks.length == 0
-                || (chunkBytes - ends[current] < sizeOf(keyLength, payloadLength)
-                        && chunks[(current + 1) % chunks.length] != null);
+        return chunks.length == 0 || (chunkBytes - ends[current] < sizeOf(keyLength, payloadLength) && isFull());
     }
 
     /**
      * Whether all chunks are in use, so that further additions cause evictions.
      */
     boolean isFull() {
-        return chunks.length == 0 || chunks[chunks.length - 1] != null;
+        return usedChunks == chunks.length;
     }
 
     void clear() {
-        Arrays.fill(chunks, null);
+        usedChunks = 0;
         Arrays.fill(ends, 0);
         table = emptyTable(MIN_TABLE);
         records = 0;
@@ -273,24 +319,24 @@ final class KeyedBytes {
      */
     private void nextChunk() {
         current = (current + 1) % chunks.length;
-        byte[] chunk = chunks[current];
+        ByteBuffer chunk = chunks[current];
         if (chunk == null) {
             return;
         }
         int end = ends[current];
         int kept = 0;
         for (int at = 0; at < end; ) {
-            int size = sizeAt(chunk, at);
-            if (chunk[at + STATE] != REMOVED) {
-                int hash = intAt(chunk, at + HASH);
-                int slot = slotOf(hash, position(current, at));
-                if (chunk[at + TOUCHED] != 0 && kept + size <= chunkBytes / 2) {
-                    chunk[at + TOUCHED] = 0;
-                    System.arraycopy(chunk, at, chunk, kept, size);
+            int size = sizeOf(chunk.getShort(at + KEY_LENGTH), chunk.getInt(at + PAYLOAD_LENGTH));
+            int hash = chunk.getInt(at + HASH);
+            int slot = slotOf(hash, position(current, at));
+            if (table[slot] != FREE) {
+                if (chunk.get(at + TOUCHED) != 0 && kept + size <= chunkBytes / 2) {
+                    chunk.put(at + TOUCHED, (byte) 0);
+                    chunk.put(kept, chunk, at, size);
                     table[slot] = entry(hash, position(current, kept));
                     kept += size;
                 } else {
-                    if (chunk[at + STATE] == DIRTY) {
+                    if (chunk.get(at + STATE) == DIRTY) {
                         evictions.evicted(hash, chunk, at, size);
                     }
                     free(slot);
@@ -303,10 +349,11 @@ final class KeyedBytes {
         evictions.settle();
     }
 
+    /** Returns a free slot if the record was removed. */
     private int slotOf(int hash, int position) {
         int mask = table.length - 1;
         int slot = hash & mask;
-        while ((int) table[slot] != position) {
+        while (table[slot] != FREE && (int) table[slot] != position) {
             slot = (slot + 1) & mask;
         }
         return slot;

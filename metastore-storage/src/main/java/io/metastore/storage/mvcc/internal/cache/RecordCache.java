@@ -5,6 +5,7 @@ import io.metastore.storage.mvcc.internal.record.HeadRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,10 +95,25 @@ public final class RecordCache implements AutoCloseable {
         part(hash).written(head, hash, scratch);
     }
 
-    /** Like {@link #written}, but only drops the old version. */
-    void invalidate(Key key) {
-        int hash = KeyedBytes.hash(key.bytes());
-        part(hash).invalidate(key.bytes(), hash);
+    /** Like {@link #written}, but only drops the old versions. Locks each shard once. */
+    void invalidate(List<KeyVersion> heads) {
+        int[] hashes = new int[heads.size()];
+        int[] bounds = new int[parts.length + 1];
+        for (int i = 0; i < hashes.length; i++) {
+            hashes[i] = KeyedBytes.hash(heads.get(i).key().bytes());
+            bounds[KeyedBytes.part(hashes[i], parts.length)]++;
+        }
+        // A counting sort, which moves each bound from the end of its shard to the start.
+        for (int part = 1; part < bounds.length; part++) {
+            bounds[part] += bounds[part - 1];
+        }
+        int[] byShard = new int[hashes.length];
+        for (int hash : hashes) {
+            byShard[--bounds[KeyedBytes.part(hash, parts.length)]] = hash;
+        }
+        for (int part = 0; part < parts.length; part++) {
+            parts[part].invalidate(byShard, bounds[part], bounds[part + 1]);
+        }
     }
 
     /** Drops a deleted key whose tombstone was erased. */

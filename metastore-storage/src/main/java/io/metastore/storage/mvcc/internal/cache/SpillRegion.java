@@ -2,6 +2,7 @@ package io.metastore.storage.mvcc.internal.cache;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -123,7 +124,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
     }
 
     @Override
-    public void evicted(int hash, byte[] chunk, int at, int size) {
+    public void evicted(int hash, ByteBuffer chunk, int at, int size) {
         if (size > MAX_RECORD_BYTES) {
             remove(hash);
             return;
@@ -137,7 +138,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         if (ends[current] + size > SEGMENT_BYTES) {
             nextSegment();
         }
-        System.arraycopy(chunk, at, evicted, evictedBytes, size);
+        chunk.get(at, evicted, evictedBytes, size);
         INTS.set(evicted, evictedBytes, hash ^ checksum(evicted, evictedBytes, size, laps.get(current)));
         put(hash, current * UNITS + (ends[current] + evictedBytes) / Long.BYTES);
         evictedBytes += size;

@@ -1,11 +1,10 @@
 package io.metastore.storage.mvcc.internal.compaction;
 
-import io.metastore.storage.mvcc.internal.txn.StoreState;
-import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.EngineSnapshot;
+import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.RevisionBump;
@@ -14,6 +13,7 @@ import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import io.metastore.storage.mvcc.internal.txn.CommittedRows;
 import io.metastore.storage.mvcc.internal.txn.PublishedView;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
+import io.metastore.storage.mvcc.internal.txn.StoreState;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,9 +35,9 @@ public final class KvHasher {
 
     private static final int RECORDS_PER_PACE = 32;
 
-private final ReadTxn txn;
-private final Pacer pacer;
-private int steps;
+    private final ReadTxn txn;
+    private final Pacer pacer;
+    private int steps;
     private final long compacted;
     private final long revision;
 
@@ -46,7 +46,7 @@ private int steps;
     private long pendingBump;
 
     public KvHasher(StoreState store, ReadTxn txn, long compacted, long revision) {
-this.pacer = new Pacer(store::currentRevision);
+        this.pacer = new Pacer(store::currentRevision);
         this.txn = txn;
 
         this.compacted = compacted;
@@ -157,11 +157,13 @@ this.pacer = new Pacer(store::currentRevision);
     }
 
     private boolean advance(HistoryCursor cursor) {
-if (++steps % RECORDS_PER_PACE == 0) { pacer.pace(); }
-return cursor.next() && !txn.isReplaced();
-}
+        if (++steps % RECORDS_PER_PACE == 0) {
+            pacer.pace();
+        }
+        return cursor.next() && !txn.isReplaced();
+    }
 
-private long maxSetBytes() {
+    private long maxSetBytes() {
         return Math.max(MIN_SET_BYTES, txn.config().cacheBytes());
     }
 

@@ -11,6 +11,7 @@ import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
 import io.metastore.storage.mvcc.internal.count.CountBlocks.Block;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.HistoryCursor;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.Meta;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import io.metastore.storage.mvcc.internal.record.Varints;
@@ -282,6 +283,32 @@ public final class KeyCounts {
             } while (next < deltas.size() && bounds.contains(deltas.get(next).key()));
             staged.put(block, new LiveDelta(block.start, deltas.get(next - 1).revision(), sum));
         }
+    }
+
+    /** Like {@link #stage} for the ascending tombstones of one revision. */
+    public void stageTombstones(List<KeyVersion> tombstones) {
+        int from = 0;
+        while (from < tombstones.size()) {
+            KeyVersion first = tombstones.get(from);
+            Key end = blocks.endOf(blocks.blockOf(first.key()));
+            int to = end == null ? tombstones.size() : firstAtOrAfter(tombstones, end);
+            stage(List.of(new LiveDelta(first.key(), first.modRevision(), from - to)));
+            from = to;
+        }
+    }
+
+    private static int firstAtOrAfter(List<KeyVersion> ascending, Key key) {
+        int low = 0;
+        int high = ascending.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (ascending.get(middle).key().compareTo(key) < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
     }
 
     private void publishStaged() {

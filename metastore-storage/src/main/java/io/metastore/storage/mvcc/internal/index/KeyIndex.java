@@ -7,7 +7,6 @@ import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.WouldBlockException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -128,22 +127,31 @@ public final class KeyIndex {
     }
 
     /** Apply thread: updates the index with a batch that is in the engine but not yet published. */
-    public void apply(Collection<PendingKeys.Version> batch) {
+    public void apply(List<KeyVersion> batch) {
         lock.lock();
         try {
             if (pages.isEmpty() && loads.isEmpty()) {
                 return;
             }
             NavigableMap<Key, List<KeyVersion>> changesByPage = new TreeMap<>();
-            for (PendingKeys.Version version : batch) {
-                KeyVersion head = version.head();
-                recordForLoads(head);
-                IndexPage page = pageOf(head.key());
-                if (page != null) {
-                    changesByPage
-                            .computeIfAbsent(page.range.start(), start -> new ArrayList<>())
-                            .add(IndexPage.indexed(head, history));
-                }
+            int next = 0;
+            while (next < batch.size()) {
+                // Consecutive keys often share a page, or a gap between pages.
+                Key first = batch.get(next).key();
+                IndexPage page = pageOf(first);
+                List<KeyVersion> changes = page == null
+                        ? null
+                        : changesByPage.computeIfAbsent(page.range.start(), start -> new ArrayList<>());
+                KeyRange shared = page == null ? new KeyRange(first, pages.higherKey(first)) : page.range;
+                do {
+                    KeyVersion head = batch.get(next++);
+                    if (!loads.isEmpty()) {
+                        recordForLoads(head);
+                    }
+                    if (changes != null) {
+                        changes.add(IndexPage.indexed(head, history));
+                    }
+                } while (next < batch.size() && shared.contains(batch.get(next).key()));
             }
             List<Key> shrunk = new ArrayList<>();
             changesByPage.forEach(

@@ -3,9 +3,11 @@ package io.metastore.storage.mvcc.internal.index;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -48,6 +50,15 @@ public final class PendingKeys {
 
     public boolean isEmpty() {
         return versions.isEmpty();
+    }
+
+    /** The newest version of each key. */
+    public List<KeyVersion> heads() {
+        List<KeyVersion> heads = new ArrayList<>(versions.size());
+        for (Version version : versions.values()) {
+            heads.add(version.head());
+        }
+        return heads;
     }
 
     public Collection<Version> all() {

@@ -17,7 +17,11 @@ public final class HeadRecord {
     private HeadRecord() {}
 
     public static boolean isNumbersOnly(byte[] payload, int at) {
-        return (payload[at] & NUMBERS_ONLY) != 0;
+        return isNumbersOnly(payload[at]);
+    }
+
+    public static boolean isNumbersOnly(byte flags) {
+        return (flags & NUMBERS_ONLY) != 0;
     }
 
     /**

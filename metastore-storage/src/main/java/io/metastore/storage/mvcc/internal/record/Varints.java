@@ -12,6 +12,10 @@ public final class Varints {
      * The encoded length of {@code value}, by which to advance after {@link #get}.
      */
     public static int size(long value) {
+        // Only the optimizing compiler counts leading zeros with one instruction.
+        if (value >>> 14 == 0) {
+            return value < 0x80 ? 1 : 2;
+        }
         // 1 + floor(log128(value)), without a division: 9/64 is close enough to 1/7 for 64 bits.
         return (Long.SIZE * 9 + 64 - Long.numberOfLeadingZeros(value) * 9) >>> 6;
     }

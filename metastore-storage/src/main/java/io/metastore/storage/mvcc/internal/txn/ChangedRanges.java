@@ -18,23 +18,24 @@ public final class ChangedRanges {
 
     public void addAll(List<Change> changes) {
         for (Change change : changes) {
-            Key key = change.key();
-            KeyRange last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
-            if (last == null || (change.revision().main() != revision && bytes < MAX_BYTES)) {
-                revision = change.revision().main();
-                bytes += last == null
-                        ? 0
-                        : RANGE_BYTES
-                                + last.start().length()
-                                + Objects.requireNonNull(last.end()).length();
-                ranges.add(KeyRange.ofKey(key));
-            } else if (!last.contains(key)) {
-                ranges.set(
-                        ranges.size() - 1,
-                        last.endsAfter(key)
-                                ? new KeyRange(key, last.end())
-                                : new KeyRange(last.start(), key.successor()));
-            }
+            add(change.key(), change.revision().main());
+        }
+    }
+
+    void add(Key key, long main) {
+        KeyRange last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
+        if (last == null || (main != revision && bytes < MAX_BYTES)) {
+            revision = main;
+            bytes += last == null
+                    ? 0
+                    : RANGE_BYTES
+                            + last.start().length()
+                            + Objects.requireNonNull(last.end()).length();
+            ranges.add(KeyRange.ofKey(key));
+        } else if (!last.contains(key)) {
+            ranges.set(
+                    ranges.size() - 1,
+                    last.endsAfter(key) ? new KeyRange(key, last.end()) : new KeyRange(last.start(), key.successor()));
         }
     }
 

@@ -10,6 +10,7 @@ import io.metastore.storage.mvcc.internal.count.KeyCounts;
 import io.metastore.storage.mvcc.internal.count.LiveDelta;
 import io.metastore.storage.mvcc.internal.index.PendingKeys;
 import io.metastore.storage.mvcc.internal.record.History;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.Meta;
 import io.metastore.storage.mvcc.internal.record.SizeAccount;
 import java.nio.file.Path;
@@ -111,14 +112,23 @@ public final class StoreState {
 
     /** Apply thread: writes one chunk of a large batch without publishing it. */
     public void stage(TrackedBatch chunk, PendingKeys pending, List<LiveDelta> deltas) {
+        stage(chunk, pending.heads(), () -> counts.stage(deltas));
+    }
+
+    /** Like {@link #stage} for the ascending tombstones of one revision. */
+    void stageTombstones(TrackedBatch chunk, List<KeyVersion> tombstones) {
+        stage(chunk, tombstones, () -> counts.stageTombstones(tombstones));
+    }
+
+    private void stage(TrackedBatch chunk, List<KeyVersion> heads, Runnable count) {
         writeLock.lock();
         try {
             rows.pin();
             staging.prepare(chunk, currentRevision);
             engine.write(chunk.target());
-            pending.all().forEach(version -> keys.staged(version.head()));
-            readCaches.index().apply(pending.all());
-            counts.stage(deltas);
+            keys.staged(heads);
+            readCaches.index().apply(heads);
+            count.run();
         } finally {
             writeLock.unlock();
         }
@@ -159,10 +169,9 @@ public final class StoreState {
     }
 
     private void updateCaches(PendingKeys written) {
-        for (PendingKeys.Version version : written.all()) {
-            keys.written(version.head());
-        }
-        readCaches.index().apply(written.all());
+        List<KeyVersion> heads = written.heads();
+        heads.forEach(keys::written);
+        readCaches.index().apply(heads);
     }
 
     /** Sets the allocated size to the size in use. */

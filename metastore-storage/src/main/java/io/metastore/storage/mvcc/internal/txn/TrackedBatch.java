@@ -3,6 +3,7 @@ package io.metastore.storage.mvcc.internal.txn;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Forwards writes to a batch and remembers their keys, so that {@link Staging} can save the values they replace. */
@@ -60,6 +61,6 @@ public final class TrackedBatch implements EngineBatch {
     }
 
     private void track(Bucket bucket, byte[] key) {
-        rows.add(new Row(bucket, key.clone()));
+        rows.add(new Row(bucket, Arrays.copyOf(key, key.length)));
     }
 }

@@ -8,13 +8,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyedBytesTest {
 
     /** Adds, replaces and removes far more records than fit, of varied lengths, and checks each hit against a map. */
-    @Test
-    void lookupReturnsTheStoredPayload() {
-        KeyedBytes records = new KeyedBytes(64 << 10, KeyedBytes.EvictionListener.NONE);
+    @ParameterizedTest
+    @ValueSource(ints = {0, 32 << 10, 64 << 10})
+    void lookupReturnsTheStoredPayload(int directBytes) {
+        KeyedBytes records = new KeyedBytes(64 << 10, KeyedBytes.EvictionListener.NONE, new Slabs(directBytes));
         Map<String, byte[]> model = new HashMap<>();
         Random random = new Random(11);
         int found = 0;
@@ -25,17 +28,21 @@ class KeyedBytesTest {
             int position = records.find(key, hash);
             if (position != KeyedBytes.NONE) {
                 found++;
-                assertThat(payload(records, position)).as("step %d", step).isEqualTo(model.get(text));
-                switch (random.nextInt(3)) {
+                assertThat(records.payload(position)).as("step %d", step).isEqualTo(model.get(text));
+                switch (random.nextInt(4)) {
                     case 0 -> records.touch(position);
                     case 1 -> records.remove(position);
+                    case 2 -> {
+                        records.removeHash(hash);
+                        assertThat(records.find(key, hash)).isEqualTo(KeyedBytes.NONE);
+                    }
                     default -> {}
                 }
             } else {
                 byte[] payload = new byte[random.nextInt(200)];
                 random.nextBytes(payload);
                 int added = records.add(key, hash, payload.length);
-                System.arraycopy(payload, 0, records.chunk(added), records.payloadAt(added), payload.length);
+                records.write(added, 0, payload, 0, payload.length);
                 model.put(text, payload);
             }
         }
@@ -85,8 +92,21 @@ class KeyedBytesTest {
         assertThat(Arrays.stream(counts).max().orElseThrow()).isLessThan(1300);
     }
 
-    private static byte[] payload(KeyedBytes records, int position) {
-        int at = records.payloadAt(position);
-        return Arrays.copyOfRange(records.chunk(position), at, at + records.payloadLength(position));
+    @Test
+    void clearedMapReusesItsSlabs() {
+        Slabs slabs = new Slabs(17 << 10);
+        KeyedBytes records = new KeyedBytes(16 << 10, KeyedBytes.EvictionListener.NONE, slabs);
+        for (int pass = 0; pass < 2; pass++) {
+            assertThat(records.isFull()).isFalse();
+            for (byte i = 0; i < 100; i++) {
+                byte[] key = {i};
+                assertThat(records.find(key, KeyedBytes.hash(key))).isEqualTo(KeyedBytes.NONE);
+                records.add(key, KeyedBytes.hash(key), 500);
+            }
+            assertThat(records.isFull()).isTrue();
+            records.clear();
+        }
+        assertThat(slabs.allocate(1 << 10).isDirect()).isTrue();
+        assertThat(slabs.allocate(1).isDirect()).as("beyond the limit").isFalse();
     }
 }

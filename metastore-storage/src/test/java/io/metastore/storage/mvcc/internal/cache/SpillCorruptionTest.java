@@ -3,6 +3,7 @@ package io.metastore.storage.mvcc.internal.cache;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,9 +80,9 @@ class SpillCorruptionTest {
     private void spill(int value) {
         KeyedBytes records = new KeyedBytes(16 << 10, KeyedBytes.EvictionListener.NONE);
         int position = records.add(KEY, HASH, 600);
-        byte[] chunk = records.chunk(position);
-        chunk[records.payloadAt(position)] = (byte) value;
-        region.evicted(HASH, chunk, 0, KeyedBytes.sizeAt(chunk, 0));
+        records.write(position, 0, new byte[] {(byte) value}, 0, 1);
+        ByteBuffer chunk = records.chunk(position);
+        region.evicted(HASH, chunk, 0, KeyedBytes.sizeAt(chunk.array(), 0));
         region.settle();
     }
 

@@ -74,6 +74,7 @@ final class Errors {
             return known;
         }
         if (failure.status().getCode() == Status.Code.INVALID_ARGUMENT
+                || "not implemented".equals(failure.getMessage()) // etcd's gRPC proxy cannot promote a learner
                 || TOO_LARGE.matcher(String.valueOf(failure.getMessage())).lookingAt()) {
             return Reason.INVALID_REQUEST;
         }

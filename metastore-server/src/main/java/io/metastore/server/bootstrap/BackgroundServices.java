@@ -27,8 +27,8 @@ import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.lease.RaftLeader;
 import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
-import io.metastore.server.memory.MemberHeap;
-import io.metastore.server.memory.PeerHeapFile;
+
+
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.binder.PeerMetrics;
 import io.metastore.server.peer.PeerNetwork;
@@ -71,12 +71,7 @@ record BackgroundServices(
         Proposer proposer = replica.proposer();
         RoundTrips roundTrips = new PeerMetrics(metrics, peers, replica.memberId()).roundTrips();
         threads.repeat(RoundTrips.EVERY, roundTrips::measure);
-        ClusterLimits limits = new ClusterLimits(
-                state,
-                replica.memberId(),
-                MemberHeap.of(config),
-                new PeerHeapFile(config.dataDir().resolve("member").resolve("peer-heaps"), threads.admin()),
-                peer -> PeerStatus.request(peers, peer).thenApply(report -> report.map(PeerStatus.Report::heap)));
+        ClusterLimits limits = new ClusterLimits(state, LevelServices.capacityOf(config));
         LeaseKeeper keeper = closer.register(new LeaseKeeper(
                 expiry,
                 state.leases(),
@@ -138,8 +133,7 @@ record BackgroundServices(
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
         Proposer proposer = replica.proposer();
-        limits.tick();
-        threads.repeat(ClusterLimits.INTERVAL, limits::tick);
+        
         ClusterVersionKeeper versions = new ClusterVersionKeeper(
                 state.members(), () -> raft.leadership().ready(), proposer::submit);
         threads.repeat(ClusterVersionKeeper.INTERVAL, versions::tick);

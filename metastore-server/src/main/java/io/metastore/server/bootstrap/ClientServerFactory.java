@@ -1,5 +1,6 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.server.cluster.Rollback;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -22,7 +23,7 @@ import io.metastore.server.grpc.watch.WatchService;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.http.Health;
 import io.metastore.server.http.HttpEndpoint;
-import io.metastore.server.memory.MemberHeap;
+
 import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.memory.MemoryUse;
@@ -191,7 +192,7 @@ final class ClientServerFactory {
                         callers.passwords(),
                         loopback,
                         background.membership(),
-                        background.handover(),
+                        background.handover(), new Rollback(state, command -> replica.proposer().submitTogether(List.of(command)), threads.timer(), config.requestTimeout().multipliedBy(4)),
                         learner,
                         leader,
                         memory,
@@ -216,7 +217,7 @@ final class ClientServerFactory {
         HttpEndpoint http = HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text);
         PeerStatus peerStatus = new PeerStatus(
                 replica,
-                MemberHeap.of(config),
+                LevelServices.capacityOf(config),
                 () -> instrumentation.metrics().gaugeValue("metastore_backup_age_seconds"),
                 threads.pool("peer-status", 1, CONSOLE_QUEUE));
         if (config.http().console()) {

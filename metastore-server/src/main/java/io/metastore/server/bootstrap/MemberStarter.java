@@ -1,5 +1,7 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.server.replication.ProposalGate;
+import io.metastore.storage.state.Command;
 import io.metastore.raft.FatalHandler;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
@@ -190,13 +192,17 @@ final class MemberStarter {
                 .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry(), standby);
         front.serveMetrics(closing::isCompletedExceptionally);
 
-        awaitReady(data, replica, peers.dataLossDetector(), callers);
-        publish(cluster, replica, config.advertiseClientUrls());
+        LevelServices levels = new LevelServices(config, data, storage.engine(), replica);
+awaitReady(data, replica, peers, callers);
+publisher(replica).bootstrap(cluster.effective().founders());
+publish(replica, config.advertiseClientUrls(), levels.admit());
         caughtUp.complete(null);
         standby.start(instrumentation.metrics());
         MemoryEngineSwitch.finish(data, storage.engine(), replica.raft());
         background.startUpkeep(config, threads, replica, disk, heap, peers.hashes());
-        RunningMember member = serve(front, storage, cluster, replica);
+        RunningMember member = serve(front, storage, replica);
+// Only a release that has managed to serve may lock out the previous one.
+levels.start(threads, fatal);
         exportMetrics(instrumentation, replica);
         // Registered last, so it is the first step of a shutdown.
         closer.register(() -> {
@@ -288,7 +294,7 @@ final class MemberStarter {
         ContinuousBackup backup =
                 config.backup().isPresent() ? startBackup(state, cluster, applier, instrumentation) : null;
         RaftNode raft = closer.register(
-                RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics()), logScan));
+                RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics(), instrumentation.slowApplies().clocks()), logScan));
         if (!raft.members().equals(RaftMembers.ofVoters(List.of(memberId)))) {
             peers.dataLossDetector().hasOthersInLog();
         }
@@ -297,7 +303,7 @@ final class MemberStarter {
             threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));
         }
 
-        Proposer proposer = startProposer(memberId, raft, peers.network(), own, applier, instrumentation.requests());
+        Proposer proposer = startProposer(memberId, raft, peers.network(), own, applier, instrumentation.requests(), new ProposalGate(state));
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer);
         startRemovalMonitor(replica);
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
@@ -326,11 +332,11 @@ final class MemberStarter {
 
     /** Waits until a leader is known and this member has applied all committed entries. */
     private void awaitReady(
-            DataDirectory data, Replica replica, DataLossDetector dataLossDetector, AuthServices callers)
+            DataDirectory data, Replica replica, Peers peers, AuthServices callers)
             throws StartException, IOException, ExecutionException, InterruptedException {
         RaftNode raft = replica.raft();
         await(raft.awaitReady(), StartupCondition.LEADER, replica);
-        if (!dataLossDetector.serves()) {
+        if (!peers.dataLossDetector().serves()) {
             throw Bootstrap.dataIsGone(replica.memberId());
         }
         LOG.debug("leader known leader={}", Long.toHexString(raft.leadership().leaderMemberId()));
@@ -340,9 +346,10 @@ final class MemberStarter {
             replica.state().auth().addListener(simple);
             threads.repeat(Duration.ofSeconds(1), simple::expire);
         }
-        if (!data.isNew()) {
+        if (!data.isNew() || peers.cluster().effective().founders().isEmpty()) {
             // The state on disk may lack acknowledged writes, such as revoked permissions.
-            // A new member catches up by publishing its attributes, as etcd does at every start.
+            // A joining member must know the state to check that it fits.
+// An initial member catches up by publishing its attributes, as etcd does at every start.
             await(raft.reads().catchUp(), StartupCondition.COMMITTED_ENTRIES, replica);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
         }
@@ -350,23 +357,23 @@ final class MemberStarter {
     }
 
     /** Commits this member's name and client URLs to the member list. */
-    private void publish(Cluster cluster, Replica replica, List<URI> clientUrls)
+    private void publish(Replica replica, List<URI> clientUrls, List<Command> profile)
             throws StartException, InterruptedException {
         Member self = new Member(
                 replica.memberId(), config.name(), texts(config.advertisePeerUrls()), texts(clientUrls), false);
-        new MemberAttributesPublisher(
-                        replica.state().members(), replica.proposer()::submit, removal::isDone, closing::isDone)
-                .publish(self, cluster.effective().founders());
+        publisher(replica).publish(self, profile); }
+
+private MemberAttributesPublisher publisher(Replica replica) { return new MemberAttributesPublisher(replica.state().members(), replica.proposer()::submitTogether, removal::isDone, closing::isDone);
     }
 
     /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
-    private RunningMember serve(ClientServerFactory.Prepared front, Storage storage, Cluster cluster, Replica replica)
+    private RunningMember serve(ClientServerFactory.Prepared front, Storage storage, Replica replica)
             throws StartException, IOException, InterruptedException {
         storage.engine().onDamage(corruption -> fatal.fatal("the state is damaged", corruption));
         RunningMember member = front.serve(closing::isCompletedExceptionally);
         List<URI> reachable = BoundPorts.in(config.advertiseClientUrls(), member.addresses());
         if (!reachable.equals(config.advertiseClientUrls())) {
-            publish(cluster, replica, reachable);
+            publish(replica, reachable, List.of());
         }
         var unused = dataLoss.thenRunAsync(
                 () -> fatal.fatal("the data is gone", Bootstrap.dataIsGone(replica.memberId())), threads.admin());
@@ -461,7 +468,7 @@ final class MemberStarter {
             PeerNetwork peers,
             OwnProposals own,
             Applier applier,
-            RequestMetrics metrics) {
+            RequestMetrics metrics, ProposalGate gate) {
         TimeoutCause timeouts = new TimeoutCause(raft, peers, memberId, config.electionTimeout());
         applier.onLeadership(timeouts::leadershipChanged);
         Proposer proposer = closer.register(new Proposer(
@@ -475,9 +482,9 @@ final class MemberStarter {
                 threads.replies(),
                 config.requestTimeout(),
                 metrics,
-                threads.timer()));
+                threads.timer(), gate));
         threads.repeat(Duration.ofMillis(500), () -> proposer.expire(System.nanoTime()));
-        ProposalService.register(raft, peers, config.maxRequestBytes());
+        ProposalService.register(raft, peers, config.maxRequestBytes(), gate);
         return proposer;
     }
 

@@ -1,5 +1,9 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.storage.cluster.MemberStore;
+import io.metastore.server.data.StartException;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.server.data.Identity;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.files.FileTrees;
@@ -27,12 +31,12 @@ final class MemoryEngineSwitch {
     private MemoryEngineSwitch() {}
 
     /** Changes no file. */
-    static KvEngine open(DataDirectory data, long shareBytes) {
+    static KvEngine open(DataDirectory data, long shareBytes) throws StartException {
         MemoryEngine engine = new MemoryEngine();
         // Without RocksDB, the Raft snapshot and log may suffice. If they are missing, the restore refuses the start.
         if (hasRocksState(data) && (DependencyCheck.hasRocksDb() || !RaftNode.hasTakenPart(data.raft()))) {
             LOG.info("loading the rocksdb state into the memory storage engine dir={}", data.state());
-            engine.restore(data.state());
+            engine.restore(data.state()); requireCapablePeers(data, new MemberStore(engine));
             // The backup of a full member slightly exceeds the engine's memory limit, and must still restore.
             if (engine.heapBytes() > shareBytes + shareBytes / 2) {
                 throw new EngineException("the data in " + data.state() + " needs " + engine.heapBytes()
@@ -61,7 +65,12 @@ final class MemoryEngineSwitch {
         }
     }
 
-    private static boolean hasRocksState(DataDirectory data) {
+    /** A release of the initial level loads a memory snapshot into RocksDB as an empty store. */
+private static void requireCapablePeers(DataDirectory data, MemberStore members) throws StartException {
+if (members.members().size() > 1 && members.levels().level() < FeatureLevel.STANDBY && Identity.levelOf(data) < FeatureLevel.PROFILES) {
+throw new StartException("--storage-engine cannot change while a peer may run a release of feature level 1: upgrade all members first"); } }
+
+private static boolean hasRocksState(DataDirectory data) {
         return Files.exists(data.state().resolve("CURRENT"));
     }
 }

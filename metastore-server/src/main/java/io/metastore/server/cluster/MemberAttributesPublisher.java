@@ -1,5 +1,6 @@
 package io.metastore.server.cluster;
 
+import java.util.ArrayList;
 import io.metastore.api.EtcdError;
 import io.metastore.server.config.Version;
 import io.metastore.server.data.StartException;
@@ -28,17 +29,18 @@ public final class MemberAttributesPublisher {
     private static final long PAUSE_MILLIS = 200;
 
     private final MemberStore members;
-    private final Function<Command, CompletableFuture<Outcome>> submit;
+    private final Function<List<Command>, CompletableFuture<Outcome>> submit;
     private final BooleanSupplier removed;
     private final BooleanSupplier closing;
 
     /**
+     * @param submit proposes commands in one entry, and returns the outcome of the first
      * @param removed whether peers reject this member as removed
      * @param closing whether this member is stopping or has failed
      */
     public MemberAttributesPublisher(
             MemberStore members,
-            Function<Command, CompletableFuture<Outcome>> submit,
+            Function<List<Command>, CompletableFuture<Outcome>> submit,
             BooleanSupplier removed,
             BooleanSupplier closing) {
         this.members = members;
@@ -47,31 +49,33 @@ public final class MemberAttributesPublisher {
         this.closing = closing;
     }
 
+    /** Commits the member list of a new cluster. */
+public void bootstrap(List<Member> initialMembers) throws StartException, InterruptedException {
+if (members.members().isEmpty() && !initialMembers.isEmpty()) { agree(List.of(new Command.FoundCluster(initialMembers))); } }
+
     /**
      * Publishes the attributes.
      *
+     * @param profile further commands for the same entry
      * @throws StartException if this member was removed, or stops first
      */
-    public void publish(Member localMember, List<Member> initialMembers) throws StartException, InterruptedException {
-        if (members.members().isEmpty() && !initialMembers.isEmpty()) {
-            agree(new Command.FoundCluster(initialMembers));
-        }
+public void publish(Member localMember, List<Command> profile) throws StartException, InterruptedException {
         Member published = members.find(localMember.id())
                 .map(known -> known.started(localMember.name(), localMember.clientUrls()))
                 .orElse(localMember);
-        if (!members.members().contains(published)) {
-            agree(new Command.PublishMember(published));
-        }
+        List<Command> commands = new ArrayList<>(profile);
+if (!members.members().contains(published)) { commands.add(0, new Command.PublishMember(published)); }
+if (!commands.isEmpty()) { agree(commands); }
         if (members.clusterVersion().isEmpty()) {
-            agree(new Command.SetClusterVersion(Version.CLUSTER));
+            agree(List.of(new Command.SetClusterVersion(Version.CLUSTER)));
         }
         LOG.info("published local member to cluster through raft member={}", Long.toHexString(localMember.id()));
     }
 
-    private void agree(Command command) throws StartException, InterruptedException {
+    private void agree(List<Command> commands) throws StartException, InterruptedException {
         while (true) {
             try {
-                Outcome outcome = submit.apply(command).get(ATTEMPT_SECONDS, TimeUnit.SECONDS);
+                Outcome outcome = submit.apply(commands).get(ATTEMPT_SECONDS, TimeUnit.SECONDS);
                 if (outcome instanceof Outcome.Rejected rejected) {
                     if (rejected.error() == EtcdError.MEMBER_NOT_FOUND) {
                         awaitRemoval();

@@ -37,7 +37,7 @@ public final class MembershipKeeper {
 
         RaftMembers now = raft.members();
         RaftMembers next = ConfChangePlanner.next(
-                leadership.leaderMemberId(), now, members.members(), members.removed(), this::hasCaughtUp);
+                leadership.leaderMemberId(), now, members.members(), members.removed(), this::isReadyToVote);
         if (next.equals(now)) {
             return;
         }
@@ -50,8 +50,9 @@ public final class MembershipKeeper {
         });
     }
 
-    private boolean hasCaughtUp(long member) {
+    /** A new member may still be refused as too old or too small until it has published its attributes. */
+private boolean isReadyToVote(long member) {
         OptionalLong last = raft.lastLogIndexOf(member);
-        return last.isPresent() && raft.lastLogIndex() - last.getAsLong() < CLOSE_ENTRIES;
+        return !members.isJoining(member) && last.isPresent() && raft.lastLogIndex() - last.getAsLong() < CLOSE_ENTRIES;
     }
 }

@@ -1,6 +1,11 @@
 package io.metastore.server.cluster;
 
-import io.metastore.server.memory.MemberHeap;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.metastore.api.log.Capacity;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.server.peer.PeerException;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Replica;
@@ -19,38 +24,45 @@ public final class PeerStatus {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * A member's status. It is sent as big-endian 8-byte fields; a receiver ignores further bytes.
+     * A member's status. It is sent as four big-endian 8-byte fields and a length-delimited record. A receiver
+     * ignores further bytes.
      *
      * @param backupAgeSeconds NaN unless the member writes a continuous backup
-     * @param heap not sent by release a10d2fc2
+     * @param heap the two heap sizes of the member's capacity; null from a release of feature level 1
+     * @param levels the member's copy; null from a release before level 3
      */
-    public record Report(long appliedIndex, double backupAgeSeconds, MemberHeap heap) {
-        private byte[] encode() {
-            return ByteBuffer.allocate(3 * Long.BYTES + Double.BYTES)
-                    .putLong(appliedIndex)
-                    .putDouble(backupAgeSeconds)
-                    .putLong(heap.workingBytes())
-                    .putLong(heap.dataBytes())
-                    .array();
+    public record Report(long appliedIndex, double backupAgeSeconds, @Nullable Capacity heap, @Nullable LevelRecord levels) {
+        byte[] encode() {
+            Capacity sizes = Objects.requireNonNull(heap);
+            byte[] record = Objects.requireNonNull(levels).toByteArray();
+            return ByteBuffer.allocate(3 * Long.BYTES + Double.BYTES + Integer.BYTES + record.length)
+                    .putLong(appliedIndex).putDouble(backupAgeSeconds).putLong(sizes.getHeapBytes()).putLong(sizes.getDataBytes())
+                    .putInt(record.length).put(record).array();
         }
 
-        private static Report decode(byte[] body) {
+        static Report decode(byte[] body) {
             ByteBuffer fields = ByteBuffer.wrap(body);
-            return new Report(
-                    fields.getLong(),
-                    fields.getDouble(),
-                    fields.hasRemaining()
-                            ? new MemberHeap(fields.getLong(), fields.getLong())
-                            : MemberHeap.OLD_RELEASE);
+            return new Report(fields.getLong(), fields.getDouble(),
+                    fields.hasRemaining() ? Capacity.newBuilder().setHeapBytes(fields.getLong()).setDataBytes(fields.getLong()).build() : null,
+                    fields.hasRemaining() ? decodeLevels(fields) : null);
+        }
+
+        private static LevelRecord decodeLevels(ByteBuffer fields) {
+            int length = fields.getInt();
+            try {
+                return LevelRecord.parseFrom(fields.slice(fields.position(), length));
+            } catch (InvalidProtocolBufferException malformed) {
+                throw new IllegalArgumentException("malformed status report", malformed);
+            }
         }
     }
 
     private final Replica replica;
-    private final MemberHeap heap;
+    private final Capacity heap;
     private final DoubleSupplier backupAgeSeconds;
 
     /** Starts serving peers' requests. */
-    public PeerStatus(Replica replica, MemberHeap heap, DoubleSupplier backupAgeSeconds, Executor executor) {
+    public PeerStatus(Replica replica, Capacity heap, DoubleSupplier backupAgeSeconds, Executor executor) {
         this.replica = replica;
         this.heap = heap;
         this.backupAgeSeconds = backupAgeSeconds;
@@ -73,17 +85,17 @@ public final class PeerStatus {
         if (member == replica.memberId()) {
             return CompletableFuture.completedFuture(Optional.of(local()));
         }
-        return request(replica.peers(), member);
+        return request(replica.peers(), member, TIMEOUT);
     }
 
     /** Like {@link #of}, for a peer. */
-    public static CompletableFuture<Optional<Report>> request(PeerNetwork peers, long member) {
-        return peers.call(member, METHOD, new byte[0], TIMEOUT)
+    public static CompletableFuture<Optional<Report>> request(PeerNetwork peers, long member, Duration timeout) {
+        return peers.call(member, METHOD, new byte[0], timeout)
                 .thenApply(body -> Optional.of(Report.decode(body)))
                 .exceptionally(failure -> Optional.empty());
     }
 
     private Report local() {
-        return new Report(replica.raft().appliedIndex(), backupAgeSeconds.getAsDouble(), heap);
+        return new Report(replica.raft().appliedIndex(), backupAgeSeconds.getAsDouble(), heap, replica.state().members().levels().toRecord());
     }
 }

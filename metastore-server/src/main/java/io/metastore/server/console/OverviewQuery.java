@@ -1,5 +1,7 @@
 package io.metastore.server.console;
 
+import io.metastore.storage.state.ClusterLevel;
+import io.metastore.api.log.MemberProfile;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.metrics.Scrapes;
@@ -23,7 +25,7 @@ final class OverviewQuery {
             long leader,
             long term,
             long revision,
-            long keys,
+            long keys, int featureLevel,
             @Nullable Storage storage,
             List<MemberRow> members,
             List<Alarm> alarms,
@@ -40,7 +42,7 @@ final class OverviewQuery {
             List<String> clientUrls,
             boolean learner,
             @Nullable Long lag,
-            @Nullable Double backupAgeSeconds) {}
+            @Nullable Double backupAgeSeconds, @Nullable Integer featureLevel, @Nullable String commit) {}
 
     private final Replica replica;
     private final PeerStatus peers;
@@ -64,7 +66,7 @@ final class OverviewQuery {
                         scrape -> overview(viewer, rows(reports, committed), RequestTotals.of(scrape)), executor);
     }
 
-    private static List<MemberRow> rows(
+    private List<MemberRow> rows(
             Map<Member, CompletableFuture<Optional<PeerStatus.Report>>> reports, long committed) {
         // If this member lags, its own commit index is stale.
         long newest = reports.values().stream()
@@ -77,7 +79,8 @@ final class OverviewQuery {
                 .toList();
     }
 
-    private static MemberRow row(Member member, Optional<PeerStatus.Report> report, long committed) {
+    private MemberRow row(Member member, Optional<PeerStatus.Report> report, long committed) {
+Optional<MemberProfile> profile = replica.state().members().levels().profile(member.id());
         return new MemberRow(
                 member.id(),
                 member.name(),
@@ -86,7 +89,7 @@ final class OverviewQuery {
                 report.map(status -> committed - status.appliedIndex()).orElse(null),
                 report.map(PeerStatus.Report::backupAgeSeconds)
                         .filter(Double::isFinite)
-                        .orElse(null));
+                        .orElse(null), profile.map(MemberProfile::getSupportedLevel).orElse(null), profile.map(MemberProfile::getCommit).orElse(null));
     }
 
     private Overview overview(Viewer viewer, List<MemberRow> members, RequestTotals requests) {
@@ -97,7 +100,7 @@ final class OverviewQuery {
                 leadership.leaderMemberId(),
                 leadership.term(),
                 state.store().currentRevision(),
-                viewer.readableKeyCount(state.store()),
+                viewer.readableKeyCount(state.store()), ClusterLevel.of(state),
                 viewer.isAdmin()
                         ? new Storage(
                                 state.dbSize(),

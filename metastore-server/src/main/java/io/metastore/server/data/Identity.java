@@ -1,5 +1,6 @@
 package io.metastore.server.data;
 
+import io.metastore.storage.cluster.FeatureLevel;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -15,40 +16,43 @@ import java.util.Properties;
 import java.util.zip.CRC32C;
 
 /**
- * The cluster and member that own a data directory. Written and fsynced once, before the member
- * first votes or serves.
+ * The cluster and member that own a data directory. Written and fsynced before the member first votes or serves.
+ *
+ * <p>The file's format is the {@link FeatureLevel} that a binary needs for the directory. Every release checks it before
+ * it opens the state.
  */
 public record Identity(long clusterId, long memberId) {
     /** Since format 2, the Raft log identifies members by ID. */
-    private static final int FORMAT = 2;
+    private static final int OLDEST_FORMAT = 2;
+
+private record Stored(Identity identity, int format) {}
 
     /**
      * Reads the identity of an initialized directory.
      * @throws StartException if it is corrupt or has an unsupported format
      */
-    public static Identity read(DataDirectory directory) throws StartException {
+    public static Identity read(DataDirectory directory) throws StartException { return load(directory).identity; }
+
+/** Reads the level that an initialized directory is marked with. */
+public static int levelOf(DataDirectory directory) throws StartException { return load(directory).format; }
+
+private static Stored load(DataDirectory directory) throws StartException {
         Path file = directory.identityFile();
         try {
             Properties properties = new Properties();
             String text = Files.readString(file, UTF_8);
             properties.load(new StringReader(text));
             int format = Integer.parseInt(properties.getProperty("format", ""));
-            if (format > FORMAT) {
+            if (format > FeatureLevel.supported()) { throw new StartException(String.format(Locale.ROOT,
+"%1$s has format %2$d, this version supports formats up to %3$d: start it with a newer version. To roll back, first run etcdctl downgrade enable level-%3$d on that version",
+file, format, FeatureLevel.supported())); }
+if (format < OLDEST_FORMAT) {
                 throw new StartException(String.format(
                         Locale.ROOT,
-                        "%s has format %d, this version supports formats up to %d: start it with a " + "newer version",
-                        file,
-                        format,
-                        FORMAT));
-            }
-            if (format < FORMAT) {
-                throw new StartException(String.format(
-                        Locale.ROOT,
-                        "%s has format %d, this version supports format %d only: its raft log names "
+                        "%s has format %d, this version supports formats from %d: its raft log names "
                                 + "members by address",
                         file,
-                        format,
-                        FORMAT));
+                        format, OLDEST_FORMAT));
             }
             Identity identity = new Identity(
                     Long.parseUnsignedLong(properties.getProperty("cluster-id", ""), 16),
@@ -58,20 +62,22 @@ public record Identity(long clusterId, long memberId) {
                     || !properties.getProperty("checksum", identity.checksum()).equals(identity.checksum())) {
                 throw new StartException("identity file %s is damaged: truncated or checksum mismatch".formatted(file));
             }
-            return identity;
+            return new Stored(identity, format);
         } catch (IOException | IllegalArgumentException corrupt) {
             throw new StartException("identity file %s is damaged: %s".formatted(file, corrupt.getMessage()), corrupt);
         }
     }
 
     /**
-     * Writes and fsyncs the identity.
+     * Writes and fsyncs the identity of a new directory.
      */
-    public void write(DataDirectory directory) throws StartException {
+    public void write(DataDirectory directory) throws StartException { write(directory, FeatureLevel.supported()); }
+
+/** Atomically marks the directory with a feature level. */
+public void write(DataDirectory directory, int level) throws StartException {
         String text = String.format(
                 Locale.ROOT,
-                "format=%d%ncluster-id=%x%nmember-id=%x%nchecksum=%s%n",
-                FORMAT,
+                "format=%d%ncluster-id=%x%nmember-id=%x%nchecksum=%s%n", Math.max(OLDEST_FORMAT, level),
                 clusterId,
                 memberId,
                 checksum());

@@ -1,5 +1,6 @@
 package io.metastore.server.grpc;
 
+import io.metastore.server.cluster.Rollback;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ServerInterceptor;
@@ -128,7 +129,7 @@ public final class Services {
             Passwords passwords,
             Channel self,
             Membership membership,
-            LeadershipTransfer handover,
+            LeadershipTransfer handover, Rollback rollback,
             BooleanSupplier learner,
             LeaderMonitor leader,
             MemoryBudget memory,
@@ -262,7 +263,7 @@ public final class Services {
     private static MaintenanceService maintenanceService(Parts parts) {
         StateMachine state = parts.replica().state();
         Downgrades downgrades =
-                new Downgrades(state.members(), parts.gate(), parts.replica().proposer()::submit, () -> parts.headers()
+                new Downgrades(state.members(), parts.rollback(), parts.gate(), parts.replica().proposer()::submit, () -> parts.headers()
                         .at(state.store().currentRevision()));
         return new MaintenanceService(
                 parts.replica(),
@@ -278,7 +279,7 @@ public final class Services {
     }
 
     private static AuthService authService(Parts parts) {
-        AuthSizeLimit limit = new AuthSizeLimit(parts.account(), parts.replica().proposer()::submit);
+        AuthSizeLimit limit = new AuthSizeLimit(parts.account(), parts.limits()::maxAuthBytes, parts.replica().proposer()::submit);
         parts.replica().state().auth().addListener(limit);
         limit.published(parts.access().state());
         return new AuthService(new AuthService.Parts(

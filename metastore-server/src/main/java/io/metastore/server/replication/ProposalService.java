@@ -1,5 +1,6 @@
 package io.metastore.server.replication;
 
+import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.Proposal;
@@ -22,9 +23,12 @@ public final class ProposalService implements PeerNetwork.Handler {
     static final String METHOD = "Propose";
 
     private final RaftNode raft;
-    private final int maxEntryBytes;
+    private final int maxEntryBytes; private final ProposalGate gate;
 
-    private ProposalService(RaftNode raft, int maxEntryBytes) {
+/** A refused member retries several times per second. */
+private volatile long lastRefused;
+
+    private ProposalService(RaftNode raft, int maxEntryBytes, ProposalGate gate) { this.gate = gate;
         this.raft = raft;
         this.maxEntryBytes = maxEntryBytes;
     }
@@ -34,8 +38,8 @@ public final class ProposalService implements PeerNetwork.Handler {
      *
      * @param maxRequestBytes the size limit of client requests
      */
-    public static void register(RaftNode raft, PeerNetwork peers, int maxRequestBytes) {
-        peers.handle(METHOD, new ProposalService(raft, Proposer.maxEntryBytes(maxRequestBytes)));
+    public static void register(RaftNode raft, PeerNetwork peers, int maxRequestBytes, ProposalGate gate) {
+        peers.handle(METHOD, new ProposalService(raft, Proposer.maxEntryBytes(maxRequestBytes), gate));
     }
 
     /**
@@ -71,7 +75,11 @@ public final class ProposalService implements PeerNetwork.Handler {
             reject(from, "the entry is empty or belongs to another member", reply);
             return;
         }
-        raft.propose(new ForwardedProposal(ByteBuffer.wrap(body), entry.commands(), Proposal.ANY_TERM, reply));
+        Status refusal = gate.refusal(entry);
+if (refusal != null) {
+if (lastRefused != from) { lastRefused = from; LOG.warn("rejected a forwarded proposal from={} reason={}", Long.toHexString(from), refusal.getDescription()); }
+reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.NOT_CAPABLE.name())); return; }
+raft.propose(new ForwardedProposal(ByteBuffer.wrap(body), entry.commands(), Proposal.ANY_TERM, reply));
     }
 
     /** Fails the write without effect. Unlike BUSY, the follower does not retry this. */

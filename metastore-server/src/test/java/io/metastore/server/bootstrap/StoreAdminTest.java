@@ -1,5 +1,6 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.server.replication.ProposalGate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -66,7 +67,7 @@ class StoreAdminTest {
                             LoopContext.shared(Runnable::run),
                             BOUND,
                             metrics,
-                            GlobalEventExecutor.INSTANCE)) {
+                            GlobalEventExecutor.INSTANCE, new ProposalGate(state))) {
                 Eventually.await(BOUND, () -> "an entry is applied", () -> raft.appliedIndex() > 1);
                 proposer.submit(new Command.Put(PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("k"))

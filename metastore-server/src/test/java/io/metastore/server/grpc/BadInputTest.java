@@ -414,7 +414,7 @@ class BadInputTest {
     @Test
     void refusesToStartWithANewerOrCorruptIdentityFile(@TempDir Path other) throws Exception {
         Path identity = Files.createDirectories(other.resolve("member")).resolve("identity");
-        Files.writeString(identity, "format=3\ncluster-id=1\nmember-id=1\n");
+        Files.writeString(identity, "format=99\ncluster-id=1\nmember-id=1\n");
         assertThatThrownBy(() -> starting(other)).hasMessageContaining("newer version");
         Files.writeString(identity, "format=2\ncluster-id=x\n");
         assertThatThrownBy(() -> starting(other)).hasMessageContaining("damaged");

@@ -54,7 +54,7 @@ class ProposerTest {
     }
 
     /** Creates a proposer without a leader, which therefore calls no peer. */
-    private Proposer proposer(RaftNode raft) {
+    private Proposer proposer(RaftNode raft, StateMachine state) {
         return new Proposer(
                 raft,
                 null,
@@ -66,7 +66,7 @@ class ProposerTest {
                 LoopContext.shared(Runnable::run),
                 TIMEOUT,
                 metrics,
-                GlobalEventExecutor.INSTANCE);
+                GlobalEventExecutor.INSTANCE, new ProposalGate(state));
     }
 
     @Test
@@ -78,7 +78,7 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
                 RaftNode raft = start(state);
-                Proposer proposer = proposer(raft)) {
+                Proposer proposer = proposer(raft, state)) {
             for (int i = 0; i < 100; i++) {
                 CompletableFuture<Outcome> outcome = proposer.submit(put);
                 proposer.expire(System.nanoTime() + TIMEOUT.toNanos());
@@ -108,7 +108,7 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
                 RaftNode raft = start(state);
-                Proposer proposer = proposer(raft)) {
+                Proposer proposer = proposer(raft, state)) {
             own.add(waiting);
             assertThatThrownBy(proposer.submit(new Command.RemoveMember(OFFLINE_PEER))::get)
                     .cause()
@@ -126,7 +126,7 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
                 RaftNode raft = start(state);
-                Proposer proposer = proposer(raft)) {
+                Proposer proposer = proposer(raft, state)) {
             assertThat(proposer.submitAsLeader(new Command.NoOp(), 1)).isCompletedExceptionally();
         }
     }
@@ -137,7 +137,7 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             RaftNode raft = start(state);
-            try (Proposer proposer = proposer(raft)) {
+            try (Proposer proposer = proposer(raft, state)) {
                 raft.close();
 
                 CompletableFuture<Outcome> outcome = proposer.submit(new Command.RemoveMember(OFFLINE_PEER));
@@ -157,7 +157,7 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             RaftNode raft = start(state);
-            Proposer proposer = proposer(raft);
+            Proposer proposer = proposer(raft, state);
             proposer.close();
             raft.close();
 

@@ -1,5 +1,8 @@
 package io.metastore.storage.cluster;
 
+import io.metastore.storage.internal.FormatRecord;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.api.EtcdError;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
@@ -17,7 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The member list, cluster version and downgrade target. The apply thread changes them; readers see
+ * The member list, feature levels, cluster version and downgrade target. The apply thread changes them; readers see
  * the changes once the batch is written to the engine.
  */
 public final class MemberStore {
@@ -28,7 +31,9 @@ public final class MemberStore {
 
     private static final byte[] DOWNGRADE_TARGET = "downgradeTarget".getBytes(StandardCharsets.UTF_8);
 
-    private final EngineReader engine;
+    private static final byte[] LEVELS = "levels".getBytes(StandardCharsets.UTF_8);
+
+private final EngineReader engine;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     // Confined to the apply thread. Includes the open batch.
@@ -36,12 +41,13 @@ public final class MemberStore {
     private final Set<Long> removed = new HashSet<>();
     private String clusterVersion = "";
     private String downgradeTarget = "";
-    private boolean changed;
+    private LevelRecord levels = LevelRecord.getDefaultInstance();
+private boolean changed;
 
     // Written by the apply thread, read by all.
-    private volatile Published published = new Published(List.of(), Set.of(), "", "");
+    private volatile Published published = new Published(List.of(), Set.of(), "", "", new Levels(List.of(), levels));
 
-    private record Published(List<Member> members, Set<Long> removed, String clusterVersion, String downgradeTarget) {}
+    private record Published(List<Member> members, Set<Long> removed, String clusterVersion, String downgradeTarget, Levels levels) {}
 
     public MemberStore(EngineReader engine) {
         this.engine = engine;
@@ -55,7 +61,15 @@ public final class MemberStore {
         return published.members;
     }
 
-    public Optional<Member> find(long id) {
+    /** The lowest {@link FeatureLevel} that a member needs to read the stored rows correctly. Reads the engine. */
+public int dataLevel() { return FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null) ? FeatureLevel.STANDBY : FeatureLevel.INITIAL; }
+
+public Levels levels() { return published.levels; }
+
+/** Whether the member was added to the running cluster, and has not published its attributes yet. */
+public boolean isJoining(long id) { return find(id).filter(member -> !member.hasStarted()).isPresent(); }
+
+public Optional<Member> find(long id) {
         return published.members.stream().filter(member -> member.id() == id).findFirst();
     }
 
@@ -160,6 +174,13 @@ public final class MemberStore {
         changed = true;
     }
 
+    /** Apply thread. The row is in no hash and no backup, because members of older releases do not update it. */
+    public void mergeLevels(EngineBatch batch, LevelRecord record) {
+        levels = new Levels(members.values(), levels).merge(record).toRecord();
+        batch.put(Bucket.META, LEVELS, levels.toByteArray());
+        changed = true;
+    }
+
     /** Apply thread. */
     public void setClusterVersion(EngineBatch batch, String version) {
         clusterVersion = version;
@@ -184,7 +205,7 @@ public final class MemberStore {
     public void publish() {
         if (changed) {
             published =
-                    new Published(List.copyOf(members.values()), Set.copyOf(removed), clusterVersion, downgradeTarget);
+                    new Published(List.copyOf(members.values()), Set.copyOf(removed), clusterVersion, downgradeTarget, new Levels(members.values(), levels));
             changed = false;
             listeners.forEach(Runnable::run);
         }
@@ -207,12 +228,17 @@ public final class MemberStore {
             }
         }
         clusterVersion = text(CLUSTER_VERSION);
-        downgradeTarget = text(DOWNGRADE_TARGET);
+        downgradeTarget = text(DOWNGRADE_TARGET); levels = storedLevels();
         changed = true;
         publish();
     }
 
-    private String text(byte[] name) {
+    private LevelRecord storedLevels() {
+ byte[] stored = engine.get(Bucket.META, LEVELS);
+ try { return stored == null ? LevelRecord.getDefaultInstance() : LevelRecord.parseFrom(stored); }
+ catch (InvalidProtocolBufferException corrupt) { throw new IllegalStateException("the stored feature levels are corrupt", corrupt); } }
+
+private String text(byte[] name) {
         byte[] value = engine.get(Bucket.META, name);
         return value == null ? "" : new String(value, StandardCharsets.UTF_8);
     }

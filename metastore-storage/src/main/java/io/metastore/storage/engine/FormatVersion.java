@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Arrays;
 import io.metastore.storage.internal.FormatRecord;
 import java.nio.ByteBuffer;
 import java.util.Locale;
@@ -9,8 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The stored format version, which keeps an older release from misreading newer data.
  */
 final class FormatVersion {
-    /** Since version 2, a key's newest record may omit its value, which is then stored only in history. */
-    static final int CURRENT = 2;
+    static final int CURRENT = FormatRecord.VERSION;
 
     private static final byte[] KEY = FormatRecord.key();
 
@@ -38,6 +38,8 @@ final class FormatVersion {
         if (version < CURRENT) {
             write(engine); // older releases cannot read the records written from now on
         }
+if (!Arrays.equals(stored, FormatRecord.flagged()) && FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null)) {
+EngineBatch batch = engine.newBatch(); batch.put(Bucket.META, KEY, FormatRecord.flagged()); engine.write(batch); }
     }
 
     private static void write(KvEngine engine) {

@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import io.metastore.storage.internal.FormatRecord;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.metastore.storage.engine.Bucket;
@@ -13,7 +14,7 @@ import java.nio.ByteBuffer;
  */
 public final class RevisionBump {
     public static final long NONE = 0;
-    private static final byte[] KEY = "mvcc.bump".getBytes(US_ASCII);
+    private static final byte[] KEY = FormatRecord.revisionBumpKey();
 
     private RevisionBump() {}
 
@@ -22,7 +23,7 @@ public final class RevisionBump {
         return stored == null ? NONE : ByteBuffer.wrap(stored).getLong();
     }
 
-    public static void write(EngineBatch batch, long revision) {
+    public static void write(EngineBatch batch, long revision) { batch.put(Bucket.META, FormatRecord.key(), FormatRecord.flagged());
         batch.put(
                 Bucket.META,
                 KEY,

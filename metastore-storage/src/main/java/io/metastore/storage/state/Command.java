@@ -1,5 +1,7 @@
 package io.metastore.storage.state;
 
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.api.EtcdError;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.AlarmRequest;
@@ -44,7 +46,10 @@ public sealed interface Command {
         return false;
     }
 
-    record Put(PutRequest request) implements Command {
+    /** The {@link FeatureLevel} that the cluster needs before this command may be proposed. */
+ default int level() { return FeatureLevel.INITIAL; }
+
+record Put(PutRequest request) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
             Optional<EtcdError> refusal = txn.refusal(request);
@@ -218,6 +223,8 @@ public sealed interface Command {
         public boolean needsIntactData() {
             return command.needsIntactData();
         }
+
+@Override public int level() { return command.level(); }
     }
 
     record ChangeAuth(AuthChange change) implements Command {
@@ -352,14 +359,20 @@ public sealed interface Command {
             return txn.standby().apply(step) ? txn.applied() : new Outcome.Rejected(EtcdError.LEADER_CHANGED);
         }
 
-        /** Omits values and password hashes. */
+        @Override public int level() { return FeatureLevel.STANDBY; }
+
+/** Omits values and password hashes. */
         @Override
         public String toString() {
             return "Standby[" + step.getKindCase() + "]";
         }
     }
 
-    record NoOp() implements Command {
+    /** Updates the members' profiles. Releases before {@link FeatureLevel#PROFILES} read it as a {@link NoOp}. */
+record MergeLevels(LevelRecord levels) implements Command {
+@Override public Outcome applyTo(StateTxn txn) { return txn.members().mergeLevels(levels); } }
+
+record NoOp() implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
             return txn.applied();

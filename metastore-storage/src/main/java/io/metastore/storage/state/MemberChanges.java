@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import io.metastore.api.log.LevelRecord;
 import io.metastore.api.EtcdError;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
@@ -106,7 +107,9 @@ final class MemberChanges {
         return done();
     }
 
-    private boolean isUsedByAnother(long id, List<String> urls) {
+    Outcome mergeLevels(LevelRecord levels) { members.mergeLevels(keys.batch(), levels); return done(); }
+
+private boolean isUsedByAnother(long id, List<String> urls) {
         return members.membersNow().stream()
                 .filter(member -> member.id() != id)
                 .flatMap(member -> member.peerUrls().stream())

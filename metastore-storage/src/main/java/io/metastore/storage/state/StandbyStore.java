@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import io.metastore.storage.internal.FormatRecord;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
@@ -48,7 +49,8 @@ final class StandbyStore {
     }
 
     void set(EngineBatch batch, StandbyState.Builder state) {
-        now = state.build();
+        if (!now.getActive()) { batch.put(Bucket.META, FormatRecord.key(), FormatRecord.flagged()); }
+now = state.build();
         batch.put(Bucket.META, StandbyRows.stateKey(), now.toByteArray());
     }
 

@@ -1,5 +1,7 @@
 package io.metastore.server.grpc.admin;
 
+import java.util.OptionalInt;
+import io.metastore.server.cluster.Rollback;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.rpc.DowngradeInfo;
@@ -18,21 +20,21 @@ import java.util.function.Supplier;
 
 /**
  * Maintenance.Downgrade: validates, enables or cancels a cluster downgrade (etcd: v3_server.go,
- * Downgrade).
+ * Downgrade). A target such as {@code level-2} prepares a {@link Rollback} instead.
  */
 public final class Downgrades {
     private final MemberStore members;
-    private final ReadGate gate;
+    private final Rollback rollback; private final ReadGate gate;
     private final Function<Command, CompletableFuture<Outcome>> submit;
     private final Supplier<ResponseHeader> header;
 
     public Downgrades(
-            MemberStore members,
+            MemberStore members, Rollback rollback,
             ReadGate gate,
             Function<Command, CompletableFuture<Outcome>> submit,
             Supplier<ResponseHeader> header) {
         this.members = members;
-        this.gate = gate;
+        this.rollback = rollback; this.gate = gate;
         this.submit = submit;
         this.header = header;
     }
@@ -49,13 +51,16 @@ public final class Downgrades {
     }
 
     CompletableFuture<DowngradeResponse> answer(DowngradeRequest request) {
-        return switch (request.getAction()) {
+        OptionalInt level = Rollback.parse(request.getVersion());
+if (level.isPresent() && request.getAction() == DowngradeRequest.DowngradeAction.VALIDATE) { return rollback.validate(level.getAsInt()).thenApply(valid -> response()); }
+if (level.isPresent() && request.getAction() == DowngradeRequest.DowngradeAction.ENABLE) { return rollback.prepare(level.getAsInt()).thenApply(ready -> response()); }
+return switch (request.getAction()) {
             case VALIDATE -> validate(request.getVersion());
             case ENABLE ->
                 ClusterVersion.parse(request.getVersion())
                         .map(target -> agree(Optional.of(target)))
                         .orElseGet(() -> refused(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT));
-            case CANCEL -> agree(Optional.empty());
+            case CANCEL -> agree(Optional.empty()).thenCompose(response -> rollback.cancel().thenApply(done -> response));
             case UNRECOGNIZED -> refused(EtcdError.UNKNOWN_METHOD);
         };
     }

@@ -1,5 +1,6 @@
 package io.metastore.server.grpc.auth;
 
+import java.util.function.LongSupplier;
 import io.grpc.Status;
 import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryUse;
@@ -13,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Counts users and roles, which stay on the heap, against the member's memory limit. A change that adds to them is
+ * Counts users and roles, which stay on the heap, against the smallest voter's limit. A change that adds to them is
  * refused before it is proposed if it does not fit. Thread-safe.
  */
 public final class AuthSizeLimit implements AuthListener {
@@ -28,15 +29,18 @@ public final class AuthSizeLimit implements AuthListener {
 
     private final MemoryAccount.Share memory;
     private final Function<Command, CompletableFuture<Outcome>> proposer;
-    private long stateBytes;
+    private final LongSupplier clusterLimit; private long stateBytes;
 
-    public AuthSizeLimit(MemoryAccount account, Function<Command, CompletableFuture<Outcome>> proposer) {
+    public AuthSizeLimit(MemoryAccount account, LongSupplier clusterLimit, Function<Command, CompletableFuture<Outcome>> proposer) {
         this.memory = account.share(MemoryUse.USERS_AND_ROLES);
-        this.proposer = proposer;
+        this.clusterLimit = clusterLimit; this.proposer = proposer;
     }
 
     @Override
-    public synchronized void published(AuthState state) {
+    public synchronized void published(AuthState state) { long bytes = bytesOf(state); memory.release(stateBytes - bytes); stateBytes = bytes; }
+
+/** Estimates the heap that users and roles take. */
+public static long bytesOf(AuthState state) {
         long bytes = 0;
         for (var user : state.users().values()) {
             bytes += cost(1 + user.getRolesCount(), user.getSerializedSize());
@@ -44,8 +48,7 @@ public final class AuthSizeLimit implements AuthListener {
         for (var role : state.roles().values()) {
             bytes += cost(1 + role.getKeyPermissionCount(), role.getSerializedSize());
         }
-        memory.release(stateBytes - bytes);
-        stateBytes = bytes;
+        return bytes;
     }
 
     /** Proposes a command, unless it would exceed the limit. */
@@ -55,7 +58,7 @@ public final class AuthSizeLimit implements AuthListener {
             return proposer.apply(command);
         }
         long bytes = cost(1, CommandCodec.sizeOf(plain));
-        if (!memory.tryAcquire(bytes)) {
+        if (memory.held() + bytes > clusterLimit.getAsLong() || !memory.tryAcquire(bytes)) {
             memory.refused();
             return CompletableFuture.failedFuture(Status.RESOURCE_EXHAUSTED
                     .withDescription(

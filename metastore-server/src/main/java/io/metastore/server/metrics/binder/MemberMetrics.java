@@ -83,7 +83,7 @@ public final class MemberMetrics {
         new PeerMetrics(metrics, replica.peers(), replica.memberId())
                 .bind(replica.state().members());
         metrics.whenAsked(() -> new ProcessMetrics(metrics).bind());
-        identity();
+        LevelMetrics.bind(metrics, replica.state()); identity();
         proposals();
         leases();
         promotions();

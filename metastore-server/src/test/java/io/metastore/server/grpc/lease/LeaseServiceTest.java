@@ -1,5 +1,8 @@
 package io.metastore.server.grpc.lease;
 
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.api.log.Capacity;
+import io.metastore.api.log.MemberProfile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,8 +38,8 @@ import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.Leader;
 import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.memory.ClusterLimits;
-import io.metastore.server.memory.MemberHeap;
-import io.metastore.server.memory.PeerHeapFile;
+
+
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.Member;
@@ -76,13 +79,7 @@ class LeaseServiceTest {
 
     private final AtomicLong time = new AtomicLong();
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
-    private long peerHeapBytes;
-    private final ClusterLimits limits = new ClusterLimits(
-            state,
-            22,
-            new MemberHeap(1 << 20, 0),
-            new PeerHeapFile(Path.of("never-written"), write -> {}),
-            peer -> CompletableFuture.completedFuture(Optional.of(new MemberHeap(peerHeapBytes, 0))));
+    private final ClusterLimits limits = new ClusterLimits(state, Capacity.newBuilder().setHeapBytes(1 << 20).build());
     private final ExpiryQueue queue = new ExpiryQueue(time::get);
     private final Deque<Long> randomIds = new ArrayDeque<>();
     private final LeaseKeeper keeper = new LeaseKeeper(
@@ -286,9 +283,9 @@ class LeaseServiceTest {
 
     private void peerReports(long heapBytes) {
         submit(new Command.FoundCluster(
-                List.of(new Member(7, "peer", List.of("http://peer:2380"), List.of("http://peer:2380"), false))));
-        peerHeapBytes = heapBytes;
-        limits.tick();
+                List.of(new Member(7, "peer", List.of("http://peer:2380"), List.of("http://peer:2380"), false), new Member(22, "self", List.of(), List.of(), false))));
+MemberProfile peer = MemberProfile.newBuilder().setMemberId(7).setAcceptedLevel(heapBytes == 0 ? FeatureLevel.INITIAL : FeatureLevel.STANDBY).setCapacity(Capacity.newBuilder().setHeapBytes(heapBytes)).build();
+submit(new Command.MergeLevels(state.members().levels().with(peer, 1).toRecord()));
     }
 
     @Test

@@ -173,7 +173,7 @@ final class FaultRound {
     }
 
     /** Returns the history of all changes. */
-    private EventLog check(ClusterLoad load) {
+    EventLog check(ClusterLoad load) {
         SharedTimeout recoveryTimeout = new SharedTimeout(plan.recoveryTimeout());
         Convergence convergence = new Convergence(
                 serving.stream().map(load::channel).toList(), plan.members() + LEARNERS, recoveryTimeout);

@@ -9,10 +9,10 @@ import { errorNotice, poll } from "../ui/states.js";
 
 /**
  * @typedef {{id: string, name: string, clientUrls: string[], learner: boolean, lag?: string,
- *   backupAgeSeconds?: number}} Member
+ *   backupAgeSeconds?: number, featureLevel?: number, commit?: string}} Member
  * @typedef {{self: string, leader: string, term: string, revision: string, keys: string, members: Member[],
  *   storage?: {bytes: string, bytesInUse: string, quota: string}, alarms: {member: string, type: string}[],
- *   requests: RequestTotals}} Overview
+ *   requests: RequestTotals, featureLevel: number}} Overview
  * @typedef {{time: number, totals: RequestTotals}} Reading
  */
 
@@ -44,9 +44,10 @@ export function overviewPage(signal) {
       card(
         "Members",
         table(
-          ["Name", "Role", "ID", "Client URLs", "Lag (entries)", "Backup age"],
+          ["Name", "Role", "ID", "Client URLs", "Release", "Lag (entries)", "Backup age"],
           overview.members.map((member) => memberRow(member, overview)),
         ),
+        muted(`The cluster uses feature level ${overview.featureLevel}.`),
       ),
     );
   });
@@ -108,12 +109,13 @@ function charts(readings, now) {
  * @param {Member} member
  * @param {Overview} overview
  */
-function memberRow({ id, name, clientUrls, learner, lag, backupAgeSeconds }, { self, leader }) {
+function memberRow({ id, name, clientUrls, learner, lag, backupAgeSeconds, featureLevel, commit }, { self, leader }) {
   return [
     row(name || "(not started)", id === self ? muted("(this member)") : ""),
     id === leader ? badge("Leader", "good") : badge(learner ? "Learner" : "Follower"),
     code(hexId(id)),
     code(clientUrls.join("\n")),
+    featureLevel === undefined ? "–" : row(`Level ${featureLevel}`, commit ? code(commit) : ""),
     lag === undefined ? badge("No response", "bad") : count(lag),
     backupAgeSeconds === undefined ? "–" : duration(backupAgeSeconds),
   ];

@@ -1,0 +1,145 @@
+package io.metastore.server.bootstrap;
+
+import io.metastore.storage.state.ClusterLevel;
+import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import java.time.Duration;
+import io.metastore.raft.FatalHandler;
+import java.util.Optional;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.server.memory.MemoryUse;
+import io.metastore.server.cluster.ClusterPeers;
+import java.util.List;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.server.data.DataDirectory;
+import java.util.concurrent.atomic.AtomicBoolean;
+import io.metastore.server.cluster.LevelKeeper;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.data.StartException;
+import io.metastore.server.memory.MemoryBudget;
+import io.metastore.storage.cluster.Levels;
+import io.metastore.server.memory.CapacityCheck;
+import org.slf4j.LoggerFactory;
+import io.metastore.server.replication.Replica;
+import io.metastore.server.memory.MemoryAccount;
+import java.util.concurrent.ExecutionException;
+import io.metastore.server.grpc.auth.AuthSizeLimit;
+import java.util.concurrent.Executor;
+import io.metastore.storage.cluster.Member;
+import io.metastore.api.log.Capacity;
+import io.metastore.api.log.MemberProfile;
+
+/** Checks that a member fits its cluster, and runs its {@link LevelKeeper}. */
+final class LevelServices {
+    private static final Logger LOG = LoggerFactory.getLogger(LevelServices.class);
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration CAPACITY_INTERVAL = Duration.ofSeconds(1);
+
+    private final StateMachine state;
+    private final LevelKeeper keeper;
+    private final CapacityCheck capacity;
+    private final AtomicBoolean advancing = new AtomicBoolean();
+    // Guarded by advancing.
+    private int loggedLevel;
+    private String loggedFailure = "";
+
+    LevelServices(ServerConfig config, DataDirectory data, KvEngine engine, Replica replica) throws StartException {
+        Capacity own = capacityOf(config);
+        state = replica.state();
+        keeper = new LevelKeeper(state, replica.memberId(), own, new LevelHost(data, replica, config.requestTimeout()));
+        capacity = new CapacityCheck(state, replica.memberId(), own, config.memoryBudgetBytes(),
+                () -> AuthSizeLimit.bytesOf(replica.state().auth().state()),
+                () -> engine instanceof MemoryEngine memory ? memory.heapBytes() : 0);
+    }
+
+    /** Returns the capacity of a member in this JVM. */
+    static Capacity capacityOf(ServerConfig config) {
+        MemoryBudget budget = MemoryBudget.of(config);
+        return Capacity.newBuilder()
+                .setHeapBytes(budget.heapBytes())
+                .setDataBytes(config.storageEngine() == ServerConfig.StorageEngine.MEMORY ? budget.engineBytes() : 0)
+                .setRequestBytes(Math.min(budget.maxRequestBytes(), ClusterPeers.maxReplicatedBytes(config)))
+                .setAuthBytes(new MemoryAccount(budget.clientBytes()).share(MemoryUse.USERS_AND_ROLES).limit())
+                .build();
+    }
+
+    /**
+     * Returns the commands that publish the profile of a member that has caught up.
+     *
+     * @throws StartException if the member is too small or too old for the cluster
+     */
+    List<Command> admit() throws StartException {
+        Optional<String> shortage = capacity.shortage();
+        if (shortage.isPresent()) {
+            throw new StartException(shortage.get());
+        }
+        if (capacity.lowersLimits()) {
+            LOG.warn("this member has less memory than the cluster's limits assume; as a voter it lowers the limits on leases, users and request size");
+        }
+        return keeper.startupCommands();
+    }
+
+    void start(MemberThreads threads, FatalHandler fatal) {
+        Executor worker = threads.pool("level", 1, 1);
+        tick(worker);
+        threads.repeat(LevelKeeper.INTERVAL, () -> tick(worker));
+        threads.repeat(WARNING_INTERVAL, this::warnOfLowLevel);
+        threads.repeat(CAPACITY_INTERVAL, () -> capacity.shortage()
+                .ifPresent(reason -> fatal.fatal("the cluster has outgrown this member", new IllegalStateException(reason))));
+    }
+
+    private void tick(Executor worker) {
+        if (!advancing.compareAndSet(false, true)) {
+            return;
+        }
+        if (loggedLevel != ClusterLevel.of(state)) {
+            loggedLevel = ClusterLevel.of(state);
+            LOG.info("cluster feature level is set feature-level={} supported={}", loggedLevel, FeatureLevel.supported());
+        }
+        if (keeper.isSettled()) {
+            advancing.set(false);
+            return;
+        }
+        try {
+            worker.execute(this::advance);
+        } catch (RejectedExecutionException closing) {
+            LOG.debug("the member is stopping", closing);
+        }
+    }
+
+    private void advance() {
+        try {
+            keeper.advance();
+            loggedFailure = "";
+        } catch (ExecutionException | StartException | RejectedExecutionException failure) {
+            if (!loggedFailure.equals(failure.toString())) {
+                loggedFailure = failure.toString();
+                LOG.warn("cannot update this member's feature level yet reason={}", failure.getMessage());
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        } finally {
+            advancing.set(false);
+        }
+    }
+
+    private void warnOfLowLevel() {
+        Levels levels = state.members().levels();
+        if (levels.level() >= FeatureLevel.supported()) {
+            return;
+        }
+        if (levels.isHeld()) {
+            LOG.warn("the feature level is held for a rollback; etcdctl downgrade cancel ends the hold feature-level={}", levels.level());
+            return;
+        }
+        List<String> older = state.members().members().stream()
+                .filter(member -> member.hasStarted()
+                        && levels.profile(member.id()).map(MemberProfile::getSupportedLevel).orElse(0) < FeatureLevel.supported())
+                .map(Member::name)
+                .toList();
+        LOG.warn("the feature level rises once all members are upgraded and running feature-level={} not-upgraded={}", levels.level(), older);
+    }
+}

@@ -1,0 +1,63 @@
+package io.metastore.server.cluster;
+
+import java.util.HashMap;
+import java.util.function.LongFunction;
+import io.metastore.storage.cluster.Levels;
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import io.metastore.storage.cluster.FeatureLevel;
+import java.util.Map;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletableFuture;
+import io.metastore.storage.state.StateMachine;
+import java.util.ArrayList;
+import io.metastore.storage.cluster.Member;
+import io.metastore.api.log.Capacity;
+import io.metastore.api.log.MemberProfile;
+
+/**
+ * The result of asking all peers for their levels. Releases before {@link FeatureLevel#PROFILES} neither publish a
+ * profile nor store those of others, so members poll until the cluster has reached that level.
+ *
+ * @param levels all that this member and its peers know
+ * @param complete whether every peer has responded and has a profile
+ */
+record LevelPoll(Levels levels, boolean complete) {
+    /** Blocks until each request has completed or timed out. */
+    static LevelPoll run(StateMachine state, long self, LongFunction<CompletableFuture<Optional<PeerStatus.Report>>> request)
+            throws ExecutionException, InterruptedException {
+        // Read first, so that a profile that a peer publishes after its response has a higher version.
+        long version = state.appliedIndex();
+        Levels levels = state.members().levels();
+        Map<Long, CompletableFuture<Optional<PeerStatus.Report>>> requests = new HashMap<>();
+        for (Member member : state.members().members()) {
+            if (member.id() != self && member.hasStarted()) {
+                requests.put(member.id(), request.apply(member.id()));
+            }
+        }
+        boolean complete = true;
+        List<MemberProfile> older = new ArrayList<>();
+        for (var peer : requests.entrySet()) {
+            PeerStatus.Report report = peer.getValue().get().orElse(null);
+            if (report == null) {
+                complete = false;
+            } else if (report.levels() != null) {
+                levels = levels.merge(report.levels());
+            } else {
+                older.add(profileOfOlder(peer.getKey(), report.heap()));
+            }
+        }
+        for (MemberProfile profile : older) {
+            levels = levels.with(profile, version);
+        }
+        return new LevelPoll(levels, complete && requests.keySet().stream().map(levels::profile).allMatch(Optional::isPresent));
+    }
+
+    private static MemberProfile profileOfOlder(long member, @Nullable Capacity heap) {
+        int level = heap == null ? FeatureLevel.INITIAL : FeatureLevel.STANDBY;
+        MemberProfile.Builder profile = MemberProfile.newBuilder()
+                .setMemberId(member).setSupportedLevel(level).setAcceptedLevel(level).setDirectoryLevel(level);
+        return (heap == null ? profile : profile.setCapacity(heap)).build();
+    }
+}

@@ -1,0 +1,149 @@
+package io.metastore.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import java.util.Random;
+import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.params.provider.ValueSource;
+import io.metastore.storage.state.Command;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.metastore.server.data.StartException;
+import org.junit.jupiter.api.Timeout;
+import io.metastore.api.log.Capacity;
+import static io.metastore.server.cluster.LevelSimulation.CURRENT;
+import io.metastore.server.cluster.LevelSimulation.Node;
+
+@Timeout(60)
+class LevelKeeperTest {
+    @Test
+    void newClusterNeverPollsAndAnUnreachableMemberChangesNothing() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(CURRENT, CURRENT, CURRENT)) {
+            cluster.node(2).capacity = Capacity.newBuilder().setHeapBytes(7000).setDataBytes(3000).build();
+            cluster.node(2).start(CURRENT);
+            cluster.node(2).running = false;
+            cluster.node(1).start(CURRENT);
+            cluster.settle();
+
+            for (Node node : cluster.nodes) {
+                assertThat(node.polls).isZero();
+                assertThat(node.levels().level()).isEqualTo(CURRENT);
+                assertThat(node.limits().isUpgrading()).isFalse();
+                assertThat(node.limits().maxLeases()).isEqualTo(2);
+                assertThat(node.limits().maxDataBytes()).hasValue(3000);
+            }
+
+            cluster.append(new Command.RemoveMember(cluster.node(2).id));
+            assertThat(cluster.node(0).limits().maxDataBytes()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void memberThatIsBeingRolledBackKeepsTheLevelDown(int older) throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(older, older, older)) {
+            cluster.node(0).start(CURRENT);
+            cluster.node(1).start(CURRENT);
+            cluster.settle();
+            cluster.node(0).running = false;
+            cluster.node(2).start(CURRENT);
+            cluster.settle();
+
+            assertThat(cluster.node(1).levels().level()).isLessThanOrEqualTo(older);
+            assertThat(cluster.node(0).start(older)).isTrue();
+            cluster.settle();
+            assertThat(cluster.node(2).levels().level()).isEqualTo(older);
+            assertThat(cluster.node(2).limits().isUpgrading()).isEqualTo(older == 1);
+            assertThat(cluster.node(2).start(older)).isTrue();
+        }
+    }
+
+    @Test
+    void rollbackWaitsForEveryMemberAndItsHoldEndsByItself() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(CURRENT, CURRENT, CURRENT)) {
+            assertThat(cluster.node(2).start(2)).isFalse();
+            cluster.node(0).hold(2);
+            cluster.settle();
+            assertThat(Rollback.pending(cluster.node(0).levels(), 2)).containsExactly("m3");
+
+            cluster.node(2).start(CURRENT);
+            cluster.settle();
+            assertThat(Rollback.pending(cluster.node(0).levels(), 2)).isEmpty();
+
+            restartAll(cluster, 2);
+            restartAll(cluster, CURRENT);
+            assertThat(cluster.nodes).allMatch(node -> node.levels().level() == CURRENT);
+        }
+    }
+
+    @Test
+    void holdDuringAnUpgradeKeepsTheRollbackOpen() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(2, 2, 2)) {
+            cluster.node(0).start(CURRENT);
+            cluster.node(0).hold(2);
+            restartAll(cluster, CURRENT);
+
+            assertThat(cluster.nodes).allMatch(node -> node.mark() == 2 && node.levels().level() == 2);
+        }
+    }
+
+    @Test
+    void newDirectoryBesideOlderMembersCanBeRolledBack() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(2, 2, CURRENT)) {
+            cluster.settle();
+
+            assertThat(cluster.node(2).start(2)).isTrue();
+        }
+    }
+
+    @Test
+    void noDirectoryAdmitsABinaryBelowTheLevelAndAllMembersConverge() {
+        long first = Long.getLong("seed", 1);
+        for (long seed = first; seed < first + Integer.getInteger("level.seeds", 100); seed++) {
+            try (LevelSimulation cluster = new LevelSimulation(2, 2, 2)) {
+                runRandomSteps(cluster, new Random(seed));
+                cluster.fails = () -> false;
+                restartAll(cluster, CURRENT);
+                cluster.node(0).hold(0);
+                cluster.settle();
+                for (Node node : cluster.nodes) {
+                    assertThat(node.levels().level()).isEqualTo(CURRENT);
+                    assertThat(node.levels().toRecord()).isEqualTo(cluster.node(0).levels().toRecord());
+                }
+            } catch (Exception | AssertionError failure) {
+                throw new AssertionError("seed " + seed, failure);
+            }
+        }
+    }
+
+    private static void runRandomSteps(LevelSimulation cluster, Random random) throws InterruptedException {
+        cluster.fails = () -> random.nextInt(5) == 0;
+        for (int step = 0; step < 200; step++) {
+            Node node = cluster.node(random.nextInt(3));
+            try {
+                switch (random.nextInt(24)) {
+                    case 0 -> node.running = false;
+                    case 1 -> node.start(1 + random.nextInt(2));
+                    case 2, 3, 4, 5 -> node.start(CURRENT);
+                    case 6 -> cluster.commitDelayed();
+                    case 7, 8 -> {
+                        if (node.isCurrent()) {
+                            node.hold(random.nextBoolean() ? 0 : 2);
+                        }
+                    }
+                    default -> node.tick();
+                }
+            } catch (ExecutionException | StartException injected) {
+                // The next tick continues.
+            }
+            int lowestMark = cluster.nodes.stream().mapToInt(Node::mark).min().orElseThrow();
+            assertThat(cluster.nodes).as("step %d", step).noneMatch(each -> each.isCurrent() && each.levels().level() > lowestMark);
+        }
+    }
+
+    private static void restartAll(LevelSimulation cluster, int release) throws Exception {
+        for (Node node : cluster.nodes) {
+            assertThat(node.start(release)).isTrue();
+            cluster.settle();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.metastore.server.process.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import java.util.Random;
+import java.net.URI;
+import java.io.InputStream;
+import java.util.stream.Stream;
+import java.util.Map;
+import io.metastore.server.process.ProcessMember;
+import io.metastore.storage.cluster.FeatureLevel;
+import java.util.List;
+import io.metastore.server.process.Program;
+import io.metastore.server.process.Eventually;
+import java.util.ArrayList;
+import io.metastore.server.process.Binaries;
+import java.io.IOException;
+import java.util.Collections;
+import java.nio.charset.StandardCharsets;
+import java.util.TreeMap;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import io.metastore.server.process.ProcessCluster;
+import java.util.concurrent.FutureTask;
+import com.google.common.hash.Hashing;
+import com.google.common.hash.HashCode;
+
+/** Moves the members of a cluster between an earlier release and this build, as an operator does. */
+final class ReleaseChanges {
+    private final ProcessCluster cluster;
+    private final Program earlier;
+    private final Program current;
+    private final int earlierLevel;
+    private final Random random;
+    private final Runnable awaitProgress;
+
+    /** @param awaitProgress returns once the cluster has done more work */
+    ReleaseChanges(ProcessCluster cluster, Program earlier, Program current, int earlierLevel, Random random, Runnable awaitProgress) {
+        this.cluster = cluster;
+        this.earlier = earlier;
+        this.current = current;
+        this.earlierLevel = earlierLevel;
+        this.random = random;
+        this.awaitProgress = awaitProgress;
+    }
+
+    /** Upgrades some members and rolls them back, which needs no preparation. */
+    void abandonUpgrade(int members) throws Exception {
+        List<ProcessMember> some = shuffled().subList(0, members);
+        restart(some, current);
+        awaitLevel(some, earlierLevel);
+        restart(some, earlier);
+    }
+
+    void upgrade() throws Exception {
+        restart(shuffled(), current);
+        if (cluster.members().size() == 1) {
+            downgrade("cancel"); // no peer has seen the rollback
+        }
+        awaitLevel(cluster.members(), FeatureLevel.supported());
+    }
+
+    void assertUnpreparedRollbackIsRefused() throws IOException {
+        ProcessMember member = shuffled().get(0);
+        member.kill();
+        Map<Path, HashCode> before = files(member);
+        assertThat(member.runBy(earlier).startRefused()).contains("start it with a newer version");
+        assertThat(files(member)).isEqualTo(before);
+        member.runBy(current).start();
+    }
+
+    /** Kills a member as soon as the level has fallen, and runs the preparation until it succeeds. */
+    void interruptPreparation() throws Exception {
+        ProcessMember member = shuffled().get(0);
+        FutureTask<Void> preparation = new FutureTask<>(() -> {
+            downgrade("enable", "level-" + earlierLevel);
+            return null;
+        });
+        new Thread(preparation, "preparation").start();
+        awaitLevel(List.of(member), earlierLevel);
+        restart(List.of(member), current);
+        preparation.get();
+    }
+
+    void rollBack() throws Exception {
+        downgrade("enable", "level-" + earlierLevel);
+        restart(shuffled(), earlier);
+    }
+
+    /** Runs a command that must succeed. */
+    static String run(String... command) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as("%s: %s", List.of(command), output).isZero();
+        return output;
+    }
+
+    private void downgrade(String... arguments) throws Exception {
+        List<String> command = new ArrayList<>(List.of(Binaries.etcdctl().toString(),
+                "--endpoints=" + cluster.member(0).endpoint(), "--command-timeout=60s", "downgrade"));
+        command.addAll(List.of(arguments));
+        Eventually.answer(FaultContext.WORK_TIMEOUT, () -> run(command.toArray(String[]::new)));
+    }
+
+    /** Kills the first member, and kills or stops each further one. */
+    private void restart(List<ProcessMember> members, Program program) {
+        for (ProcessMember member : members) {
+            if (member.equals(members.get(0)) || random.nextBoolean()) {
+                member.kill();
+            } else {
+                member.stop();
+            }
+            member.runBy(program).start();
+            awaitProgress.run();
+        }
+    }
+
+    private List<ProcessMember> shuffled() {
+        List<ProcessMember> members = new ArrayList<>(cluster.members());
+        Collections.shuffle(members, random);
+        return members;
+    }
+
+    private static void awaitLevel(List<ProcessMember> members, int level) {
+        for (ProcessMember member : members) {
+            Eventually.await(FaultContext.WORK_TIMEOUT, () -> "level " + level + ":\n" + member.logTail(), () -> {
+                try (InputStream metrics = URI.create(member.clientUrl() + "/metrics").toURL().openStream()) {
+                    return new String(metrics.readAllBytes(), StandardCharsets.UTF_8).contains("\nmetastore_cluster_feature_level " + level + "\n");
+                }
+            });
+        }
+    }
+
+    private static Map<Path, HashCode> files(ProcessMember member) throws IOException {
+        Map<Path, HashCode> hashes = new TreeMap<>();
+        try (Stream<Path> paths = Files.walk(member.dataDir())) {
+            for (Path file : paths.filter(Files::isRegularFile).toList()) {
+                hashes.put(file, Hashing.crc32c().hashBytes(Files.readAllBytes(file)));
+            }
+        }
+        return hashes;
+    }
+}

@@ -1,0 +1,141 @@
+package io.metastore.storage.cluster;
+
+import com.google.protobuf.ByteString;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.function.BinaryOperator;
+import io.metastore.api.log.LevelHold;
+import io.metastore.api.log.Capacity;
+import io.metastore.api.log.MemberProfile;
+import io.metastore.api.log.LevelRecord;
+
+/** The members' profiles, and the {@link FeatureLevel} and capacity that follow from them. Immutable. */
+public final class Levels {
+    // Two members can choose the same version, so the content breaks ties.
+    private static final Comparator<MemberProfile> PROFILE_ORDER = Comparator.comparingLong(MemberProfile::getVersion)
+            .thenComparing(MemberProfile::toByteString, ByteString.unsignedLexicographicalComparator());
+    private static final Comparator<LevelHold> HOLD_ORDER =
+            Comparator.comparingLong(LevelHold::getVersion).thenComparingInt(LevelHold::getLevel);
+
+    private final List<Member> members;
+    private final Map<Long, MemberProfile> profiles = new TreeMap<>();
+    private final LevelHold hold;
+    private final int level;
+    private final Capacity capacity;
+
+    /** Keeps the newest profile of each of the members. */
+    Levels(Collection<Member> members, LevelRecord record) {
+        this.members = List.copyOf(members);
+        for (MemberProfile profile : record.getProfilesList()) {
+            profiles.merge(profile.getMemberId(), profile, BinaryOperator.maxBy(PROFILE_ORDER));
+        }
+        profiles.keySet().retainAll(members.stream().map(Member::id).toList());
+        hold = record.getHold();
+        level = capped(activeMembers().stream()
+                .mapToInt(member -> profile(member.id()).map(MemberProfile::getAcceptedLevel).orElse(FeatureLevel.INITIAL))
+                .min()
+                .orElse(FeatureLevel.supported()));
+        List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
+        capacity = Capacity.newBuilder()
+                .setHeapBytes(smallest(voters, Capacity::getHeapBytes))
+                .setAuthBytes(smallest(voters, Capacity::getAuthBytes))
+                .setDataBytes(smallest(members, Capacity::getDataBytes))
+                .setRequestBytes(smallest(members, Capacity::getRequestBytes))
+                .build();
+    }
+
+    /** The level that all active members have accepted. */
+    public int level() {
+        return level;
+    }
+
+    /** The highest level that the hold and all known binaries allow, given that the caller runs this release. */
+    public int ceiling(long caller) {
+        return capped(profiles.values().stream()
+                .filter(profile -> profile.getMemberId() != caller)
+                .mapToInt(MemberProfile::getSupportedLevel)
+                .reduce(FeatureLevel.supported(), Math::min));
+    }
+
+    /**
+     * The smallest published sizes, or {@code Long.MAX_VALUE} where there is none. Learners do not limit leases, users
+     * and roles, which grow slowly enough for a learner to stop in time.
+     */
+    public Capacity capacity() {
+        return capacity;
+    }
+
+    /** The members that have served, whether or not they run now. */
+    public List<Member> activeMembers() {
+        return members.stream()
+                .filter(member -> profiles.containsKey(member.id()) || !member.clientUrls().isEmpty())
+                .toList();
+    }
+
+    public Optional<MemberProfile> profile(long member) {
+        return Optional.ofNullable(profiles.get(member));
+    }
+
+    public LevelHold hold() {
+        return hold;
+    }
+
+    public boolean isHeld() {
+        return hold.getLevel() > 0;
+    }
+
+    public LevelRecord toRecord() {
+        return LevelRecord.newBuilder().addAllProfiles(profiles.values()).setHold(hold).build();
+    }
+
+    /** The result depends neither on the order of merges nor on repetitions. */
+    public Levels merge(LevelRecord other) {
+        return new Levels(members, other.toBuilder()
+                .addAllProfiles(profiles.values())
+                .setHold(BinaryOperator.maxBy(HOLD_ORDER).apply(hold, other.getHold()))
+                .build());
+    }
+
+    /**
+     * Replaces a member's profile, unless only the version would change. A member that has been rolled back ends the
+     * hold, because its binary keeps the level down from then on.
+     */
+    public Levels with(MemberProfile profile, long minVersion) {
+        MemberProfile known = profiles.getOrDefault(profile.getMemberId(), MemberProfile.getDefaultInstance());
+        if (profile.toBuilder().setVersion(known.getVersion()).build().equals(known)) {
+            return this;
+        }
+        LevelRecord.Builder change = LevelRecord.newBuilder()
+                .addProfiles(profile.toBuilder().setVersion(Math.max(minVersion, known.getVersion() + 1)));
+        if (known.getSupportedLevel() > hold.getLevel() && profile.getSupportedLevel() <= hold.getLevel()) {
+            change.setHold(LevelHold.newBuilder().setVersion(hold.getVersion() + 1));
+        }
+        return merge(change.build());
+    }
+
+    /** Replaces the hold; level 0 ends it. */
+    public Levels withHold(int heldLevel, long minVersion) {
+        return merge(LevelRecord.newBuilder()
+                .setHold(LevelHold.newBuilder().setLevel(heldLevel).setVersion(Math.max(minVersion, hold.getVersion() + 1)))
+                .build());
+    }
+
+    private int capped(int wanted) {
+        return isHeld() ? Math.min(wanted, hold.getLevel()) : wanted;
+    }
+
+    private long smallest(Collection<Member> among, ToLongFunction<Capacity> size) {
+        long smallest = Long.MAX_VALUE;
+        for (Member member : among) {
+            MemberProfile profile = profiles.get(member.id());
+            long bytes = profile == null ? 0 : size.applyAsLong(profile.getCapacity());
+            smallest = bytes > 0 ? Math.min(smallest, bytes) : smallest;
+        }
+        return smallest;
+    }
+}

@@ -407,6 +407,28 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
+          <!-- Records the commit of a checkout. In a source archive, git archive has done that. -->
+          <execution>
+            <id>commit</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <exec executable="git" failifexecutionfails="false" outputproperty="git.head" errorproperty="git.error">
+                  <env key="GIT_DIR" file="${project.basedir}/../.git"/>
+                  <arg line="rev-parse HEAD"/>
+                </exec>
+                <copy file="${project.basedir}/src/main/resources/io/metastore/server/config/commit"
+                      todir="${project.build.outputDirectory}/io/metastore/server/config" overwrite="true">
+                  <filterchain>
+                    <replacestring from="$Format:%H$" to="${git.head}"/>
+                  </filterchain>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
           <!-- The launcher loads every jar in lib, so none may remain from an earlier build. -->
           <execution>
             <id>empty-lib</id>
@@ -565,6 +587,26 @@
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>earlier-release</id>
+                <phase>pre-integration-test</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <exec executable="${project.basedir}/../.ci/rolling-upgrade" failonerror="true">
+                      <arg value="--build-only"/>
+                    </exec>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <argLine>-ea -Xmx6g</argLine>
@@ -661,6 +703,20 @@
                     <kills.calls>56000</kills.calls>
                     <cuts>20</cuts>
                     <damage.cases>200</damage.cases>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <execution>
+                <id>upgrade</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>UpgradeIT</test>
+                  <reportNameSuffix>upgrade</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <upgrade.from>${project.basedir}/../target/earlier-release/bin/etcd</upgrade.from>
+                    <upgrade.rounds>3</upgrade.rounds>
                   </systemPropertyVariables>
                 </configuration>
               </execution>

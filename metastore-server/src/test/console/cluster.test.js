@@ -22,6 +22,7 @@ test("the overview shows members, lag, size, request rates and alarms", async (t
   await expectText(region(page, "Database size"), "GiB quota");
   await expectText(region(page, "Backup age"), "by meta-2");
   for (const { name } of cluster) await expectText(page.getByRole("row", { name }), /^0$/);
+  for (const { name } of cluster) await expectText(page.getByRole("row", { name }), /Level \d/);
   await eventually(async () => {
     await member.put("/load", "v");
     assert.match(await page.locator("main").textContent(), /Writes (0\.)?[1-9].*p99 \d/);

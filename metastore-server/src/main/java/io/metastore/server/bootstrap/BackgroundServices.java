@@ -7,7 +7,6 @@ import io.metastore.server.cluster.InboundPartitionDetector;
 import io.metastore.server.cluster.LeadershipTransfer;
 import io.metastore.server.cluster.Membership;
 import io.metastore.server.cluster.MembershipKeeper;
-import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.cluster.SelfPromotion;
 import io.metastore.server.compaction.AutoCompactor;
 import io.metastore.server.compaction.Defragmenter;
@@ -27,8 +26,6 @@ import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.lease.RaftLeader;
 import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
-
-
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.binder.PeerMetrics;
 import io.metastore.server.peer.PeerNetwork;
@@ -133,7 +130,7 @@ record BackgroundServices(
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
         Proposer proposer = replica.proposer();
-        
+
         ClusterVersionKeeper versions = new ClusterVersionKeeper(
                 state.members(), () -> raft.leadership().ready(), proposer::submit);
         threads.repeat(ClusterVersionKeeper.INTERVAL, versions::tick);

@@ -1,6 +1,5 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.server.cluster.Rollback;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -8,6 +7,7 @@ import io.metastore.raft.RaftNode;
 import io.metastore.server.admission.Admission;
 import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.cluster.PeerStatus;
+import io.metastore.server.cluster.Rollback;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.console.Console;
@@ -23,7 +23,6 @@ import io.metastore.server.grpc.watch.WatchService;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.http.Health;
 import io.metastore.server.http.HttpEndpoint;
-
 import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.memory.MemoryUse;
@@ -192,7 +191,12 @@ final class ClientServerFactory {
                         callers.passwords(),
                         loopback,
                         background.membership(),
-                        background.handover(), new Rollback(state, command -> replica.proposer().submitTogether(List.of(command)), threads.timer(), config.requestTimeout().multipliedBy(4)),
+                        background.handover(),
+                        new Rollback(
+                                state,
+                                command -> replica.proposer().submitTogether(List.of(command)),
+                                threads.timer(),
+                                config.requestTimeout().multipliedBy(4)),
                         learner,
                         leader,
                         memory,

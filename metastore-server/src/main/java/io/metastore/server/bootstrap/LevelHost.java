@@ -1,18 +1,18 @@
 package io.metastore.server.bootstrap;
 
 import io.metastore.server.cluster.LevelKeeper;
-import java.time.Duration;
-import io.metastore.server.data.StartException;
-import java.util.Optional;
-import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.server.cluster.PeerStatus;
-import io.metastore.server.replication.Replica;
-import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.CompletableFuture;
-import io.metastore.storage.state.Command;
-import io.metastore.server.data.Identity;
 import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.Identity;
+import io.metastore.server.data.StartException;
+import io.metastore.server.replication.Replica;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.state.Command;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 
 /** Connects the {@link LevelKeeper} to a running member. */
 final class LevelHost implements LevelKeeper.Host {

@@ -1,36 +1,36 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.storage.state.ClusterLevel;
-import java.util.concurrent.RejectedExecutionException;
-import org.slf4j.Logger;
-import java.time.Duration;
-import io.metastore.raft.FatalHandler;
-import java.util.Optional;
-import io.metastore.storage.engine.MemoryEngine;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.server.memory.MemoryUse;
-import io.metastore.server.cluster.ClusterPeers;
-import java.util.List;
-import io.metastore.storage.state.Command;
-import io.metastore.storage.state.StateMachine;
-import io.metastore.storage.engine.KvEngine;
-import io.metastore.server.data.DataDirectory;
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.metastore.server.cluster.LevelKeeper;
-import io.metastore.server.config.ServerConfig;
-import io.metastore.server.data.StartException;
-import io.metastore.server.memory.MemoryBudget;
-import io.metastore.storage.cluster.Levels;
-import io.metastore.server.memory.CapacityCheck;
-import org.slf4j.LoggerFactory;
-import io.metastore.server.replication.Replica;
-import io.metastore.server.memory.MemoryAccount;
-import java.util.concurrent.ExecutionException;
-import io.metastore.server.grpc.auth.AuthSizeLimit;
-import java.util.concurrent.Executor;
-import io.metastore.storage.cluster.Member;
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.raft.FatalHandler;
+import io.metastore.server.cluster.ClusterPeers;
+import io.metastore.server.cluster.LevelKeeper;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.StartException;
+import io.metastore.server.grpc.auth.AuthSizeLimit;
+import io.metastore.server.memory.CapacityCheck;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryBudget;
+import io.metastore.server.memory.MemoryUse;
+import io.metastore.server.replication.Replica;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.state.ClusterLevel;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Checks that a member fits its cluster, and runs its {@link LevelKeeper}. */
 final class LevelServices {
@@ -50,7 +50,11 @@ final class LevelServices {
         Capacity own = capacityOf(config);
         state = replica.state();
         keeper = new LevelKeeper(state, replica.memberId(), own, new LevelHost(data, replica, config.requestTimeout()));
-        capacity = new CapacityCheck(state, replica.memberId(), own, config.memoryBudgetBytes(),
+        capacity = new CapacityCheck(
+                state,
+                replica.memberId(),
+                own,
+                config.memoryBudgetBytes(),
                 () -> AuthSizeLimit.bytesOf(replica.state().auth().state()),
                 () -> engine instanceof MemoryEngine memory ? memory.heapBytes() : 0);
     }
@@ -62,7 +66,9 @@ final class LevelServices {
                 .setHeapBytes(budget.heapBytes())
                 .setDataBytes(config.storageEngine() == ServerConfig.StorageEngine.MEMORY ? budget.engineBytes() : 0)
                 .setRequestBytes(Math.min(budget.maxRequestBytes(), ClusterPeers.maxReplicatedBytes(config)))
-                .setAuthBytes(new MemoryAccount(budget.clientBytes()).share(MemoryUse.USERS_AND_ROLES).limit())
+                .setAuthBytes(new MemoryAccount(budget.clientBytes())
+                        .share(MemoryUse.USERS_AND_ROLES)
+                        .limit())
                 .build();
     }
 
@@ -77,7 +83,8 @@ final class LevelServices {
             throw new StartException(shortage.get());
         }
         if (capacity.lowersLimits()) {
-            LOG.warn("this member has less memory than the cluster's limits assume; as a voter it lowers the limits on leases, users and request size");
+            LOG.warn(
+                    "this member has less memory than the cluster's limits assume; as a voter it lowers the limits on leases, users and request size");
         }
         return keeper.startupCommands();
     }
@@ -88,7 +95,8 @@ final class LevelServices {
         threads.repeat(LevelKeeper.INTERVAL, () -> tick(worker));
         threads.repeat(WARNING_INTERVAL, this::warnOfLowLevel);
         threads.repeat(CAPACITY_INTERVAL, () -> capacity.shortage()
-                .ifPresent(reason -> fatal.fatal("the cluster has outgrown this member", new IllegalStateException(reason))));
+                .ifPresent(reason ->
+                        fatal.fatal("the cluster has outgrown this member", new IllegalStateException(reason))));
     }
 
     private void tick(Executor worker) {
@@ -97,7 +105,10 @@ final class LevelServices {
         }
         if (loggedLevel != ClusterLevel.of(state)) {
             loggedLevel = ClusterLevel.of(state);
-            LOG.info("cluster feature level is set feature-level={} supported={}", loggedLevel, FeatureLevel.supported());
+            LOG.info(
+                    "cluster feature level is set feature-level={} supported={}",
+                    loggedLevel,
+                    FeatureLevel.supported());
         }
         if (keeper.isSettled()) {
             advancing.set(false);
@@ -132,14 +143,22 @@ final class LevelServices {
             return;
         }
         if (levels.isHeld()) {
-            LOG.warn("the feature level is held for a rollback; etcdctl downgrade cancel ends the hold feature-level={}", levels.level());
+            LOG.warn(
+                    "the feature level is held for a rollback; etcdctl downgrade cancel ends the hold feature-level={}",
+                    levels.level());
             return;
         }
         List<String> older = state.members().members().stream()
                 .filter(member -> member.hasStarted()
-                        && levels.profile(member.id()).map(MemberProfile::getSupportedLevel).orElse(0) < FeatureLevel.supported())
+                        && levels.profile(member.id())
+                                        .map(MemberProfile::getSupportedLevel)
+                                        .orElse(0)
+                                < FeatureLevel.supported())
                 .map(Member::name)
                 .toList();
-        LOG.warn("the feature level rises once all members are upgraded and running feature-level={} not-upgraded={}", levels.level(), older);
+        LOG.warn(
+                "the feature level rises once all members are upgraded and running feature-level={} not-upgraded={}",
+                levels.level(),
+                older);
     }
 }

@@ -1,7 +1,5 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.server.replication.ProposalGate;
-import io.metastore.storage.state.Command;
 import io.metastore.raft.FatalHandler;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
@@ -40,6 +38,7 @@ import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Applier;
 import io.metastore.server.replication.OwnProposals;
+import io.metastore.server.replication.ProposalGate;
 import io.metastore.server.replication.ProposalService;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.Replica;
@@ -52,6 +51,7 @@ import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.watch.WatchHub;
@@ -193,16 +193,16 @@ final class MemberStarter {
         front.serveMetrics(closing::isCompletedExceptionally);
 
         LevelServices levels = new LevelServices(config, data, storage.engine(), replica);
-awaitReady(data, replica, peers, callers);
-publisher(replica).bootstrap(cluster.effective().founders());
-publish(replica, config.advertiseClientUrls(), levels.admit());
+        awaitReady(data, replica, peers, callers);
+        publisher(replica).bootstrap(cluster.effective().founders());
+        publish(replica, config.advertiseClientUrls(), levels.admit());
         caughtUp.complete(null);
         standby.start(instrumentation.metrics());
         MemoryEngineSwitch.finish(data, storage.engine(), replica.raft());
         background.startUpkeep(config, threads, replica, disk, heap, peers.hashes());
         RunningMember member = serve(front, storage, replica);
-// Only a release that has managed to serve may lock out the previous one.
-levels.start(threads, fatal);
+        // Only a release that has managed to serve may lock out the previous one.
+        levels.start(threads, fatal);
         exportMetrics(instrumentation, replica);
         // Registered last, so it is the first step of a shutdown.
         closer.register(() -> {
@@ -293,8 +293,13 @@ levels.start(threads, fatal);
                 new MemberListFlusher(state.members(), stateDisk::hasRoomNow, state::prepareSave, threads.admin());
         ContinuousBackup backup =
                 config.backup().isPresent() ? startBackup(state, cluster, applier, instrumentation) : null;
-        RaftNode raft = closer.register(
-                RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics(), instrumentation.slowApplies().clocks()), logScan));
+        RaftNode raft = closer.register(RaftNode.start(
+                raftConfig,
+                applier,
+                fatal,
+                new RaftMetrics(
+                        instrumentation.metrics(), instrumentation.slowApplies().clocks()),
+                logScan));
         if (!raft.members().equals(RaftMembers.ofVoters(List.of(memberId)))) {
             peers.dataLossDetector().hasOthersInLog();
         }
@@ -303,7 +308,8 @@ levels.start(threads, fatal);
             threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));
         }
 
-        Proposer proposer = startProposer(memberId, raft, peers.network(), own, applier, instrumentation.requests(), new ProposalGate(state));
+        Proposer proposer = startProposer(
+                memberId, raft, peers.network(), own, applier, instrumentation.requests(), new ProposalGate(state));
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer);
         startRemovalMonitor(replica);
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
@@ -331,8 +337,7 @@ levels.start(threads, fatal);
     }
 
     /** Waits until a leader is known and this member has applied all committed entries. */
-    private void awaitReady(
-            DataDirectory data, Replica replica, Peers peers, AuthServices callers)
+    private void awaitReady(DataDirectory data, Replica replica, Peers peers, AuthServices callers)
             throws StartException, IOException, ExecutionException, InterruptedException {
         RaftNode raft = replica.raft();
         await(raft.awaitReady(), StartupCondition.LEADER, replica);
@@ -349,7 +354,7 @@ levels.start(threads, fatal);
         if (!data.isNew() || peers.cluster().effective().founders().isEmpty()) {
             // The state on disk may lack acknowledged writes, such as revoked permissions.
             // A joining member must know the state to check that it fits.
-// An initial member catches up by publishing its attributes, as etcd does at every start.
+            // An initial member catches up by publishing its attributes, as etcd does at every start.
             await(raft.reads().catchUp(), StartupCondition.COMMITTED_ENTRIES, replica);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
         }
@@ -361,9 +366,12 @@ levels.start(threads, fatal);
             throws StartException, InterruptedException {
         Member self = new Member(
                 replica.memberId(), config.name(), texts(config.advertisePeerUrls()), texts(clientUrls), false);
-        publisher(replica).publish(self, profile); }
+        publisher(replica).publish(self, profile);
+    }
 
-private MemberAttributesPublisher publisher(Replica replica) { return new MemberAttributesPublisher(replica.state().members(), replica.proposer()::submitTogether, removal::isDone, closing::isDone);
+    private MemberAttributesPublisher publisher(Replica replica) {
+        return new MemberAttributesPublisher(
+                replica.state().members(), replica.proposer()::submitTogether, removal::isDone, closing::isDone);
     }
 
     /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
@@ -468,7 +476,8 @@ private MemberAttributesPublisher publisher(Replica replica) { return new Member
             PeerNetwork peers,
             OwnProposals own,
             Applier applier,
-            RequestMetrics metrics, ProposalGate gate) {
+            RequestMetrics metrics,
+            ProposalGate gate) {
         TimeoutCause timeouts = new TimeoutCause(raft, peers, memberId, config.electionTimeout());
         applier.onLeadership(timeouts::leadershipChanged);
         Proposer proposer = closer.register(new Proposer(
@@ -482,7 +491,8 @@ private MemberAttributesPublisher publisher(Replica replica) { return new Member
                 threads.replies(),
                 config.requestTimeout(),
                 metrics,
-                threads.timer(), gate));
+                threads.timer(),
+                gate));
         threads.repeat(Duration.ofMillis(500), () -> proposer.expire(System.nanoTime()));
         ProposalService.register(raft, peers, config.maxRequestBytes(), gate);
         return proposer;

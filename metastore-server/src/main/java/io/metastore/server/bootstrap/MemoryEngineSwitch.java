@@ -1,12 +1,12 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.storage.cluster.MemberStore;
-import io.metastore.server.data.StartException;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.server.data.Identity;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.Identity;
+import io.metastore.server.data.StartException;
 import io.metastore.server.files.FileTrees;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
@@ -36,7 +36,8 @@ final class MemoryEngineSwitch {
         // Without RocksDB, the Raft snapshot and log may suffice. If they are missing, the restore refuses the start.
         if (hasRocksState(data) && (DependencyCheck.hasRocksDb() || !RaftNode.hasTakenPart(data.raft()))) {
             LOG.info("loading the rocksdb state into the memory storage engine dir={}", data.state());
-            engine.restore(data.state()); requireCapablePeers(data, new MemberStore(engine));
+            engine.restore(data.state());
+            requireCapablePeers(data, new MemberStore(engine));
             // The backup of a full member slightly exceeds the engine's memory limit, and must still restore.
             if (engine.heapBytes() > shareBytes + shareBytes / 2) {
                 throw new EngineException("the data in " + data.state() + " needs " + engine.heapBytes()
@@ -66,11 +67,16 @@ final class MemoryEngineSwitch {
     }
 
     /** A release of the initial level loads a memory snapshot into RocksDB as an empty store. */
-private static void requireCapablePeers(DataDirectory data, MemberStore members) throws StartException {
-if (members.members().size() > 1 && members.levels().level() < FeatureLevel.STANDBY && Identity.levelOf(data) < FeatureLevel.PROFILES) {
-throw new StartException("--storage-engine cannot change while a peer may run a release of feature level 1: upgrade all members first"); } }
+    private static void requireCapablePeers(DataDirectory data, MemberStore members) throws StartException {
+        if (members.members().size() > 1
+                && members.levels().level() < FeatureLevel.STANDBY
+                && Identity.levelOf(data) < FeatureLevel.PROFILES) {
+            throw new StartException(
+                    "--storage-engine cannot change while a peer may run a release of feature level 1: upgrade all members first");
+        }
+    }
 
-private static boolean hasRocksState(DataDirectory data) {
+    private static boolean hasRocksState(DataDirectory data) {
         return Files.exists(data.state().resolve("CURRENT"));
     }
 }

@@ -127,9 +127,11 @@ public final class ClusterPeers {
     }
 
     /** The largest request that this member accepts in a peer's log entry. */
-public static int maxReplicatedBytes(ServerConfig config) { return maxMessageBytes(config) - MESSAGE_OVERHEAD_BYTES; }
+    public static int maxReplicatedBytes(ServerConfig config) {
+        return maxMessageBytes(config) - MESSAGE_OVERHEAD_BYTES;
+    }
 
-private static int maxMessageBytes(ServerConfig config) {
+    private static int maxMessageBytes(ServerConfig config) {
         long own = 2L * config.maxRequestBytes() + MESSAGE_OVERHEAD_BYTES;
         return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_MESSAGE_BYTES, own));
     }

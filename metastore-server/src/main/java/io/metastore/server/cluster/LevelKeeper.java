@@ -1,20 +1,20 @@
 package io.metastore.server.cluster;
 
-import org.slf4j.Logger;
-import java.time.Duration;
-import io.metastore.server.data.StartException;
-import io.metastore.storage.cluster.Levels;
-import java.util.Optional;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.server.config.Version;
-import org.slf4j.LoggerFactory;
-import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.CompletableFuture;
-import io.metastore.storage.state.StateMachine;
-import io.metastore.storage.state.Command;
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.server.config.Version;
+import io.metastore.server.data.StartException;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Publishes this member's profile, and moves the member to the highest {@link FeatureLevel} that the cluster allows.
@@ -71,8 +71,9 @@ public final class LevelKeeper {
     public List<Command> startupCommands() throws StartException {
         Levels levels = levels();
         if (levels.level() > FeatureLevel.supported()) {
-            throw new StartException("the cluster has feature level " + levels.level() + ", and this release supports up to level "
-                    + FeatureLevel.supported() + ": start this member with a newer release");
+            throw new StartException(
+                    "the cluster has feature level " + levels.level() + ", and this release supports up to level "
+                            + FeatureLevel.supported() + ": start this member with a newer release");
         }
         boolean joining = state.members().isJoining(self);
         if (joining) {
@@ -99,7 +100,9 @@ public final class LevelKeeper {
         int directory = directoryLevel(levels);
         int target = poll.complete() ? levels.ceiling(self) : Math.min(directory, levels.ceiling(self));
         if (target >= directory) {
-            host.mark(target); } publish(withOwn(levels, target, Math.max(target, directory)));
+            host.mark(target);
+        }
+        publish(withOwn(levels, target, Math.max(target, directory)));
         // The leader admits commands of the higher level until it has withdrawn too.
         if (target < directory && acceptsAtMost(self, target) && acceptsAtMost(host.leader(), target)) {
             host.purgeLog();
@@ -114,12 +117,15 @@ public final class LevelKeeper {
     }
 
     private int directoryLevel(Levels levels) {
-        int published = levels.profile(self).map(MemberProfile::getDirectoryLevel).orElse(FeatureLevel.INITIAL);
+        int published =
+                levels.profile(self).map(MemberProfile::getDirectoryLevel).orElse(FeatureLevel.INITIAL);
         return host.mark() >= FeatureLevel.PROFILES ? host.mark() : Math.min(host.mark(), published);
     }
 
     private boolean acceptsAtMost(long member, int level) {
-        return levels().profile(member).filter(profile -> profile.getAcceptedLevel() <= level).isPresent();
+        return levels().profile(member)
+                .filter(profile -> profile.getAcceptedLevel() <= level)
+                .isPresent();
     }
 
     private Levels withOwn(Levels levels, int accepted, int directory) {

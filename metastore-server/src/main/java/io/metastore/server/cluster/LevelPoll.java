@@ -1,20 +1,20 @@
 package io.metastore.server.cluster;
 
-import java.util.HashMap;
-import java.util.function.LongFunction;
-import io.metastore.storage.cluster.Levels;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import io.metastore.storage.cluster.FeatureLevel;
-import java.util.Map;
-import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.CompletableFuture;
-import io.metastore.storage.state.StateMachine;
-import java.util.ArrayList;
-import io.metastore.storage.cluster.Member;
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.state.StateMachine;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of asking all peers for their levels. Releases before {@link FeatureLevel#PROFILES} neither publish a
@@ -25,7 +25,8 @@ import io.metastore.api.log.MemberProfile;
  */
 record LevelPoll(Levels levels, boolean complete) {
     /** Blocks until each request has completed or timed out. */
-    static LevelPoll run(StateMachine state, long self, LongFunction<CompletableFuture<Optional<PeerStatus.Report>>> request)
+    static LevelPoll run(
+            StateMachine state, long self, LongFunction<CompletableFuture<Optional<PeerStatus.Report>>> request)
             throws ExecutionException, InterruptedException {
         // Read first, so that a profile that a peer publishes after its response has a higher version.
         long version = state.appliedIndex();
@@ -51,13 +52,18 @@ record LevelPoll(Levels levels, boolean complete) {
         for (MemberProfile profile : older) {
             levels = levels.with(profile, version);
         }
-        return new LevelPoll(levels, complete && requests.keySet().stream().map(levels::profile).allMatch(Optional::isPresent));
+        return new LevelPoll(
+                levels,
+                complete && requests.keySet().stream().map(levels::profile).allMatch(Optional::isPresent));
     }
 
     private static MemberProfile profileOfOlder(long member, @Nullable Capacity heap) {
         int level = heap == null ? FeatureLevel.INITIAL : FeatureLevel.STANDBY;
         MemberProfile.Builder profile = MemberProfile.newBuilder()
-                .setMemberId(member).setSupportedLevel(level).setAcceptedLevel(level).setDirectoryLevel(level);
+                .setMemberId(member)
+                .setSupportedLevel(level)
+                .setAcceptedLevel(level)
+                .setDirectoryLevel(level);
         return (heap == null ? profile : profile.setCapacity(heap)).build();
     }
 }

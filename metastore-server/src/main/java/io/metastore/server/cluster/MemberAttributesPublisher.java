@@ -1,6 +1,5 @@
 package io.metastore.server.cluster;
 
-import java.util.ArrayList;
 import io.metastore.api.EtcdError;
 import io.metastore.server.config.Version;
 import io.metastore.server.data.StartException;
@@ -8,6 +7,7 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -50,8 +50,11 @@ public final class MemberAttributesPublisher {
     }
 
     /** Commits the member list of a new cluster. */
-public void bootstrap(List<Member> initialMembers) throws StartException, InterruptedException {
-if (members.members().isEmpty() && !initialMembers.isEmpty()) { agree(List.of(new Command.FoundCluster(initialMembers))); } }
+    public void bootstrap(List<Member> initialMembers) throws StartException, InterruptedException {
+        if (members.members().isEmpty() && !initialMembers.isEmpty()) {
+            agree(List.of(new Command.FoundCluster(initialMembers)));
+        }
+    }
 
     /**
      * Publishes the attributes.
@@ -59,13 +62,17 @@ if (members.members().isEmpty() && !initialMembers.isEmpty()) { agree(List.of(ne
      * @param profile further commands for the same entry
      * @throws StartException if this member was removed, or stops first
      */
-public void publish(Member localMember, List<Command> profile) throws StartException, InterruptedException {
+    public void publish(Member localMember, List<Command> profile) throws StartException, InterruptedException {
         Member published = members.find(localMember.id())
                 .map(known -> known.started(localMember.name(), localMember.clientUrls()))
                 .orElse(localMember);
         List<Command> commands = new ArrayList<>(profile);
-if (!members.members().contains(published)) { commands.add(0, new Command.PublishMember(published)); }
-if (!commands.isEmpty()) { agree(commands); }
+        if (!members.members().contains(published)) {
+            commands.add(0, new Command.PublishMember(published));
+        }
+        if (!commands.isEmpty()) {
+            agree(commands);
+        }
         if (members.clusterVersion().isEmpty()) {
             agree(List.of(new Command.SetClusterVersion(Version.CLUSTER)));
         }

@@ -51,7 +51,7 @@ public final class MembershipKeeper {
     }
 
     /** A new member may still be refused as too old or too small until it has published its attributes. */
-private boolean isReadyToVote(long member) {
+    private boolean isReadyToVote(long member) {
         OptionalLong last = raft.lastLogIndexOf(member);
         return !members.isJoining(member) && last.isPresent() && raft.lastLogIndex() - last.getAsLong() < CLOSE_ENTRIES;
     }

@@ -1,9 +1,6 @@
 package io.metastore.server.cluster;
 
-
 import com.google.protobuf.InvalidProtocolBufferException;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.LevelRecord;
 import io.metastore.server.peer.PeerException;
@@ -11,12 +8,14 @@ import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Replica;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Exchanges status reports between members on demand. Every member responds, so that any one can run the console. */
 public final class PeerStatus {
@@ -31,19 +30,35 @@ public final class PeerStatus {
      * @param heap the two heap sizes of the member's capacity; null from a release of feature level 1
      * @param levels the member's copy; null from a release before level 3
      */
-    public record Report(long appliedIndex, double backupAgeSeconds, @Nullable Capacity heap, @Nullable LevelRecord levels) {
+    public record Report(
+            long appliedIndex,
+            double backupAgeSeconds,
+            @Nullable Capacity heap,
+            @Nullable LevelRecord levels) {
         byte[] encode() {
             Capacity sizes = Objects.requireNonNull(heap);
             byte[] record = Objects.requireNonNull(levels).toByteArray();
             return ByteBuffer.allocate(3 * Long.BYTES + Double.BYTES + Integer.BYTES + record.length)
-                    .putLong(appliedIndex).putDouble(backupAgeSeconds).putLong(sizes.getHeapBytes()).putLong(sizes.getDataBytes())
-                    .putInt(record.length).put(record).array();
+                    .putLong(appliedIndex)
+                    .putDouble(backupAgeSeconds)
+                    .putLong(sizes.getHeapBytes())
+                    .putLong(sizes.getDataBytes())
+                    .putInt(record.length)
+                    .put(record)
+                    .array();
         }
 
         static Report decode(byte[] body) {
             ByteBuffer fields = ByteBuffer.wrap(body);
-            return new Report(fields.getLong(), fields.getDouble(),
-                    fields.hasRemaining() ? Capacity.newBuilder().setHeapBytes(fields.getLong()).setDataBytes(fields.getLong()).build() : null,
+            return new Report(
+                    fields.getLong(),
+                    fields.getDouble(),
+                    fields.hasRemaining()
+                            ? Capacity.newBuilder()
+                                    .setHeapBytes(fields.getLong())
+                                    .setDataBytes(fields.getLong())
+                                    .build()
+                            : null,
                     fields.hasRemaining() ? decodeLevels(fields) : null);
         }
 
@@ -96,6 +111,10 @@ public final class PeerStatus {
     }
 
     private Report local() {
-        return new Report(replica.raft().appliedIndex(), backupAgeSeconds.getAsDouble(), heap, replica.state().members().levels().toRecord());
+        return new Report(
+                replica.raft().appliedIndex(),
+                backupAgeSeconds.getAsDouble(),
+                heap,
+                replica.state().members().levels().toRecord());
     }
 }

@@ -1,23 +1,23 @@
 package io.metastore.server.cluster;
 
-import java.util.regex.Matcher;
-import java.time.Duration;
-import java.util.function.Predicate;
-import io.metastore.storage.cluster.Levels;
-import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
-import io.metastore.storage.cluster.FeatureLevel;
-import java.util.OptionalInt;
-import java.util.function.Function;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import io.metastore.storage.state.Command;
-import io.metastore.storage.state.StateMachine;
 import io.grpc.Status;
-import io.metastore.storage.state.Outcome;
-import io.metastore.storage.cluster.Member;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.Outcome;
+import io.metastore.storage.state.StateMachine;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Holds the cluster at a lower {@link FeatureLevel}, so that an older release can take over its members. Thread-safe. */
 public final class Rollback {
@@ -30,7 +30,11 @@ public final class Rollback {
     private final Duration timeout;
 
     /** @param timeout how long to wait while no member makes progress */
-    public Rollback(StateMachine state, Function<Command, CompletableFuture<Outcome>> submit, ScheduledExecutorService timer, Duration timeout) {
+    public Rollback(
+            StateMachine state,
+            Function<Command, CompletableFuture<Outcome>> submit,
+            ScheduledExecutorService timer,
+            Duration timeout) {
         this.state = state;
         this.submit = submit;
         this.timer = timer;
@@ -66,11 +70,13 @@ public final class Rollback {
     private void requirePossible(int level) {
         if (level < FeatureLevel.INITIAL || level > FeatureLevel.supported()) {
             throw Status.INVALID_ARGUMENT
-                    .withDescription("metastore: unknown feature level " + level + "; this release supports 1 to " + FeatureLevel.supported())
+                    .withDescription("metastore: unknown feature level " + level + "; this release supports 1 to "
+                            + FeatureLevel.supported())
                     .asRuntimeException();
         }
         if (level < state.members().dataLevel()) {
-            throw refusal("the data needs feature level " + state.members().dataLevel() + ", because it comes from a standby or has a revision bump");
+            throw refusal("the data needs feature level " + state.members().dataLevel()
+                    + ", because it comes from a standby or has a revision bump");
         }
     }
 
@@ -79,7 +85,9 @@ public final class Rollback {
         if (levels.hold().getLevel() == level) {
             return CompletableFuture.completedFuture(null);
         }
-        return submit.apply(new Command.MergeLevels(levels.withHold(level, state.appliedIndex()).toRecord())).thenAccept(Outcome::orThrow);
+        return submit.apply(new Command.MergeLevels(
+                        levels.withHold(level, state.appliedIndex()).toRecord()))
+                .thenAccept(Outcome::orThrow);
     }
 
     private void await(int level, Levels before, long changedNanos, CompletableFuture<Void> ready) {
@@ -87,12 +95,13 @@ public final class Rollback {
         List<String> pending = pending(levels, level);
         long since = levels.toRecord().equals(before.toRecord()) ? changedNanos : System.nanoTime();
         if (levels.hold().getLevel() != level) {
-            ready.completeExceptionally(refusal("the hold at feature level " + level + " has ended or changed meanwhile; repeat the command"));
+            ready.completeExceptionally(refusal(
+                    "the hold at feature level " + level + " has ended or changed meanwhile; repeat the command"));
         } else if (pending.isEmpty()) {
             ready.complete(null);
         } else if (System.nanoTime() - since >= timeout.toNanos()) {
-            ready.completeExceptionally(refusal("the cluster is held at feature level " + level + ", but the members " + pending
-                    + " are not ready for an older release; start or remove them, and repeat the command"));
+            ready.completeExceptionally(refusal("the cluster is held at feature level " + level + ", but the members "
+                    + pending + " are not ready for an older release; start or remove them, and repeat the command"));
         } else {
             var unused = timer.schedule(() -> await(level, levels, since, ready), POLL_MILLIS, TimeUnit.MILLISECONDS);
         }
@@ -101,7 +110,8 @@ public final class Rollback {
     /** The names of the members that are above the level, or could still rise because they have not seen the hold. */
     static List<String> pending(Levels levels, int level) {
         Predicate<MemberProfile> ready = profile -> profile.getSupportedLevel() <= level
-                || (profile.getDirectoryLevel() <= level && profile.getHoldVersion() == levels.hold().getVersion());
+                || (profile.getDirectoryLevel() <= level
+                        && profile.getHoldVersion() == levels.hold().getVersion());
         return levels.activeMembers().stream()
                 .filter(member -> levels.profile(member.id()).filter(ready).isEmpty())
                 .map(Member::name)
@@ -109,6 +119,8 @@ public final class Rollback {
     }
 
     private static RuntimeException refusal(String reason) {
-        return Status.FAILED_PRECONDITION.withDescription("metastore: " + reason).asRuntimeException();
+        return Status.FAILED_PRECONDITION
+                .withDescription("metastore: " + reason)
+                .asRuntimeException();
     }
 }

@@ -1,10 +1,10 @@
 package io.metastore.server.config;
 
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import io.metastore.storage.cluster.FeatureLevel;
 import java.io.IOException;
 import java.io.InputStream;
-import io.metastore.storage.cluster.FeatureLevel;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /** The versions that the server reports. */
@@ -18,7 +18,7 @@ public final class Version {
 
     private static final String COMMIT = readCommit();
 
-private Version() {}
+    private Version() {}
 
     /**
      * Returns the etcd storage schema of backups, which follows the cluster version. The 3.6 and 3.7 schemas have the
@@ -38,17 +38,24 @@ private Version() {}
 
     /** Returns the extra lines with MetaStore's release, commit and feature level. */
     public static String ownText() {
-        return "MetaStore Version: %s%nMetaStore Commit: %s%nFeature Level: %s%n".formatted(release(), commit(), FeatureLevel.supported()); }
+        return "MetaStore Version: %s%nMetaStore Commit: %s%nFeature Level: %s%n"
+                .formatted(release(), commit(), FeatureLevel.supported());
+    }
 
-/** Returns the abbreviated Git commit of this build, or "unknown". */
-public static String commit() { return COMMIT; }
+    /** Returns the abbreviated Git commit of this build, or "unknown". */
+    public static String commit() {
+        return COMMIT;
+    }
 
-/** The build fills the resource in a checkout, and {@code git archive} does in a source archive. */
-private static String readCommit() {
-try (InputStream in = Version.class.getResourceAsStream("commit")) {
-String text = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.US_ASCII).strip();
-return text.matches("[0-9a-f]{40,}") ? text.substring(0, 8) : "unknown";
-} catch (IOException failure) { throw new UncheckedIOException(failure); } }
+    /** The build fills the resource in a checkout, and {@code git archive} does in a source archive. */
+    private static String readCommit() {
+        try (InputStream in = Version.class.getResourceAsStream("commit")) {
+            String text = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.US_ASCII).strip();
+            return text.matches("[0-9a-f]{40,}") ? text.substring(0, 8) : "unknown";
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
 
     /** Returns MetaStore's release, which is read from the jar manifest. */
     public static String release() {

@@ -1,12 +1,12 @@
 package io.metastore.server.console;
 
-import io.metastore.storage.state.ClusterLevel;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.metrics.Scrapes;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.cluster.Member;
+import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.StateMachine;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -25,7 +25,8 @@ final class OverviewQuery {
             long leader,
             long term,
             long revision,
-            long keys, int featureLevel,
+            long keys,
+            int featureLevel,
             @Nullable Storage storage,
             List<MemberRow> members,
             List<Alarm> alarms,
@@ -42,7 +43,9 @@ final class OverviewQuery {
             List<String> clientUrls,
             boolean learner,
             @Nullable Long lag,
-            @Nullable Double backupAgeSeconds, @Nullable Integer featureLevel, @Nullable String commit) {}
+            @Nullable Double backupAgeSeconds,
+            @Nullable Integer featureLevel,
+            @Nullable String commit) {}
 
     private final Replica replica;
     private final PeerStatus peers;
@@ -66,8 +69,7 @@ final class OverviewQuery {
                         scrape -> overview(viewer, rows(reports, committed), RequestTotals.of(scrape)), executor);
     }
 
-    private List<MemberRow> rows(
-            Map<Member, CompletableFuture<Optional<PeerStatus.Report>>> reports, long committed) {
+    private List<MemberRow> rows(Map<Member, CompletableFuture<Optional<PeerStatus.Report>>> reports, long committed) {
         // If this member lags, its own commit index is stale.
         long newest = reports.values().stream()
                 .flatMap(report -> report.join().stream())
@@ -80,7 +82,7 @@ final class OverviewQuery {
     }
 
     private MemberRow row(Member member, Optional<PeerStatus.Report> report, long committed) {
-Optional<MemberProfile> profile = replica.state().members().levels().profile(member.id());
+        Optional<MemberProfile> profile = replica.state().members().levels().profile(member.id());
         return new MemberRow(
                 member.id(),
                 member.name(),
@@ -89,7 +91,9 @@ Optional<MemberProfile> profile = replica.state().members().levels().profile(mem
                 report.map(status -> committed - status.appliedIndex()).orElse(null),
                 report.map(PeerStatus.Report::backupAgeSeconds)
                         .filter(Double::isFinite)
-                        .orElse(null), profile.map(MemberProfile::getSupportedLevel).orElse(null), profile.map(MemberProfile::getCommit).orElse(null));
+                        .orElse(null),
+                profile.map(MemberProfile::getSupportedLevel).orElse(null),
+                profile.map(MemberProfile::getCommit).orElse(null));
     }
 
     private Overview overview(Viewer viewer, List<MemberRow> members, RequestTotals requests) {
@@ -100,7 +104,8 @@ Optional<MemberProfile> profile = replica.state().members().levels().profile(mem
                 leadership.leaderMemberId(),
                 leadership.term(),
                 state.store().currentRevision(),
-                viewer.readableKeyCount(state.store()), ClusterLevel.of(state),
+                viewer.readableKeyCount(state.store()),
+                ClusterLevel.of(state),
                 viewer.isAdmin()
                         ? new Storage(
                                 state.dbSize(),

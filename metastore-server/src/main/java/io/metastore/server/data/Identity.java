@@ -1,8 +1,8 @@
 package io.metastore.server.data;
 
-import io.metastore.storage.cluster.FeatureLevel;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.metastore.storage.cluster.FeatureLevel;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
@@ -25,34 +25,44 @@ public record Identity(long clusterId, long memberId) {
     /** Since format 2, the Raft log identifies members by ID. */
     private static final int OLDEST_FORMAT = 2;
 
-private record Stored(Identity identity, int format) {}
+    private record Stored(Identity identity, int format) {}
 
     /**
      * Reads the identity of an initialized directory.
      * @throws StartException if it is corrupt or has an unsupported format
      */
-    public static Identity read(DataDirectory directory) throws StartException { return load(directory).identity; }
+    public static Identity read(DataDirectory directory) throws StartException {
+        return load(directory).identity;
+    }
 
-/** Reads the level that an initialized directory is marked with. */
-public static int levelOf(DataDirectory directory) throws StartException { return load(directory).format; }
+    /** Reads the level that an initialized directory is marked with. */
+    public static int levelOf(DataDirectory directory) throws StartException {
+        return load(directory).format;
+    }
 
-private static Stored load(DataDirectory directory) throws StartException {
+    private static Stored load(DataDirectory directory) throws StartException {
         Path file = directory.identityFile();
         try {
             Properties properties = new Properties();
             String text = Files.readString(file, UTF_8);
             properties.load(new StringReader(text));
             int format = Integer.parseInt(properties.getProperty("format", ""));
-            if (format > FeatureLevel.supported()) { throw new StartException(String.format(Locale.ROOT,
-"%1$s has format %2$d, this version supports formats up to %3$d: start it with a newer version. To roll back, first run etcdctl downgrade enable level-%3$d on that version",
-file, format, FeatureLevel.supported())); }
-if (format < OLDEST_FORMAT) {
+            if (format > FeatureLevel.supported()) {
+                throw new StartException(String.format(
+                        Locale.ROOT,
+                        "%1$s has format %2$d, this version supports formats up to %3$d: start it with a newer version. To roll back, first run etcdctl downgrade enable level-%3$d on that version",
+                        file,
+                        format,
+                        FeatureLevel.supported()));
+            }
+            if (format < OLDEST_FORMAT) {
                 throw new StartException(String.format(
                         Locale.ROOT,
                         "%s has format %d, this version supports formats from %d: its raft log names "
                                 + "members by address",
                         file,
-                        format, OLDEST_FORMAT));
+                        format,
+                        OLDEST_FORMAT));
             }
             Identity identity = new Identity(
                     Long.parseUnsignedLong(properties.getProperty("cluster-id", ""), 16),
@@ -71,13 +81,16 @@ if (format < OLDEST_FORMAT) {
     /**
      * Writes and fsyncs the identity of a new directory.
      */
-    public void write(DataDirectory directory) throws StartException { write(directory, FeatureLevel.supported()); }
+    public void write(DataDirectory directory) throws StartException {
+        write(directory, FeatureLevel.supported());
+    }
 
-/** Atomically marks the directory with a feature level. */
-public void write(DataDirectory directory, int level) throws StartException {
+    /** Atomically marks the directory with a feature level. */
+    public void write(DataDirectory directory, int level) throws StartException {
         String text = String.format(
                 Locale.ROOT,
-                "format=%d%ncluster-id=%x%nmember-id=%x%nchecksum=%s%n", Math.max(OLDEST_FORMAT, level),
+                "format=%d%ncluster-id=%x%nmember-id=%x%nchecksum=%s%n",
+                Math.max(OLDEST_FORMAT, level),
                 clusterId,
                 memberId,
                 checksum());

@@ -1,6 +1,5 @@
 package io.metastore.server.grpc;
 
-import io.metastore.server.cluster.Rollback;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ServerInterceptor;
@@ -13,6 +12,7 @@ import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.auth.Tokens;
 import io.metastore.server.cluster.LeadershipTransfer;
 import io.metastore.server.cluster.Membership;
+import io.metastore.server.cluster.Rollback;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.SpaceAlarm;
 import io.metastore.server.diagnostics.sampling.Traffic;
@@ -129,7 +129,8 @@ public final class Services {
             Passwords passwords,
             Channel self,
             Membership membership,
-            LeadershipTransfer handover, Rollback rollback,
+            LeadershipTransfer handover,
+            Rollback rollback,
             BooleanSupplier learner,
             LeaderMonitor leader,
             MemoryBudget memory,
@@ -262,9 +263,12 @@ public final class Services {
 
     private static MaintenanceService maintenanceService(Parts parts) {
         StateMachine state = parts.replica().state();
-        Downgrades downgrades =
-                new Downgrades(state.members(), parts.rollback(), parts.gate(), parts.replica().proposer()::submit, () -> parts.headers()
-                        .at(state.store().currentRevision()));
+        Downgrades downgrades = new Downgrades(
+                state.members(),
+                parts.rollback(),
+                parts.gate(),
+                parts.replica().proposer()::submit,
+                () -> parts.headers().at(state.store().currentRevision()));
         return new MaintenanceService(
                 parts.replica(),
                 parts.gate(),
@@ -279,7 +283,8 @@ public final class Services {
     }
 
     private static AuthService authService(Parts parts) {
-        AuthSizeLimit limit = new AuthSizeLimit(parts.account(), parts.limits()::maxAuthBytes, parts.replica().proposer()::submit);
+        AuthSizeLimit limit = new AuthSizeLimit(
+                parts.account(), parts.limits()::maxAuthBytes, parts.replica().proposer()::submit);
         parts.replica().state().auth().addListener(limit);
         limit.published(parts.access().state());
         return new AuthService(new AuthService.Parts(

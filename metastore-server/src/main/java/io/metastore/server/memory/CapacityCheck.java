@@ -1,12 +1,12 @@
 package io.metastore.server.memory;
 
-import java.util.function.LongSupplier;
+import io.metastore.api.log.Capacity;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.state.StateMachine;
 import java.util.Locale;
 import java.util.Optional;
-import io.metastore.storage.state.StateMachine;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.api.log.Capacity;
+import java.util.function.LongSupplier;
 
 /**
  * Finds out whether a member is too small for the replicated state. That applies only to a member that is smaller than
@@ -32,7 +32,13 @@ public final class CapacityCheck {
      * @param authBytes the heap that users and roles take
      * @param dataBytes the heap that the in-memory engine takes
      */
-    public CapacityCheck(StateMachine state, long memberId, Capacity own, long budgetBytes, LongSupplier authBytes, LongSupplier dataBytes) {
+    public CapacityCheck(
+            StateMachine state,
+            long memberId,
+            Capacity own,
+            long budgetBytes,
+            LongSupplier authBytes,
+            LongSupplier dataBytes) {
         this.state = state;
         this.memberId = memberId;
         this.own = own;
@@ -58,7 +64,8 @@ public final class CapacityCheck {
         }
         Capacity limits = levels.capacity();
         long leases = state.leases().size();
-        double forLeases = load(() -> leases * ClusterLimits.HEAP_BYTES_PER_LEASE, own.getHeapBytes(), limits.getHeapBytes());
+        double forLeases =
+                load(() -> leases * ClusterLimits.HEAP_BYTES_PER_LEASE, own.getHeapBytes(), limits.getHeapBytes());
         double forAuth = load(authBytes, own.getAuthBytes(), limits.getAuthBytes());
         double forData = load(dataBytes, own.getDataBytes(), limits.getDataBytes());
         double worst = Math.max(forLeases, Math.max(forAuth, forData));
@@ -67,9 +74,12 @@ public final class CapacityCheck {
         }
         String cause = forLeases >= 1 ? leases + " leases" : forAuth >= 1 ? "users and roles" : "data";
         long heap = own.getHeapBytes() + own.getDataBytes();
-        return Optional.of(String.format(Locale.ROOT,
+        return Optional.of(String.format(
+                Locale.ROOT,
                 "this member is too small for the cluster's %s: it has %d MiB of heap and needs %d MiB; raise --memory-budget%s",
-                cause, heap / MIB, mebibytes(heap * worst * MARGIN),
+                cause,
+                heap / MIB,
+                mebibytes(heap * worst * MARGIN),
                 budgetBytes > 0 ? " to " + mebibytes(budgetBytes * worst * MARGIN) * MIB : ""));
     }
 

@@ -1,15 +1,15 @@
 package io.metastore.server.memory;
 
-import io.metastore.storage.state.ClusterLevel;
-import io.metastore.storage.cluster.Levels;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.state.LeaseBound;
-import io.metastore.storage.state.DeletionBound;
-import io.metastore.storage.state.StateMachine;
-import io.metastore.api.rpc.TxnRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
-import java.util.OptionalLong;
 import io.metastore.api.log.Capacity;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.state.ClusterLevel;
+import io.metastore.storage.state.DeletionBound;
+import io.metastore.storage.state.LeaseBound;
+import io.metastore.storage.state.StateMachine;
+import java.util.OptionalLong;
 
 /**
  * The limits on proposals that follow from the members' replicated capacities. Thread-safe.
@@ -43,13 +43,15 @@ public final class ClusterLimits {
 
     /** The capacity of the smallest in-memory engine; empty if no member has one. */
     public OptionalLong maxDataBytes() {
-        long bytes = Math.min(levels().capacity().getDataBytes(), own.getDataBytes() > 0 ? own.getDataBytes() : Long.MAX_VALUE);
+        long bytes = Math.min(
+                levels().capacity().getDataBytes(), own.getDataBytes() > 0 ? own.getDataBytes() : Long.MAX_VALUE);
         return bytes == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(bytes);
     }
 
     /** Whether a member may run a release of the initial level, now or after a prepared rollback. */
     public boolean isUpgrading() {
-        return ClusterLevel.of(state) < FeatureLevel.STANDBY && (state.members().members().size() > 1 || levels().isHeld());
+        return ClusterLevel.of(state) < FeatureLevel.STANDBY
+                && (state.members().members().size() > 1 || levels().isHeld());
     }
 
     /** The fraction of an old member's memory for deletes that the request needs; 0 if there is no old member. */

@@ -23,12 +23,14 @@ public final class ProposalService implements PeerNetwork.Handler {
     static final String METHOD = "Propose";
 
     private final RaftNode raft;
-    private final int maxEntryBytes; private final ProposalGate gate;
+    private final int maxEntryBytes;
+    private final ProposalGate gate;
 
-/** A refused member retries several times per second. */
-private volatile long lastRefused;
+    /** A refused member retries several times per second. */
+    private volatile long lastRefused;
 
-    private ProposalService(RaftNode raft, int maxEntryBytes, ProposalGate gate) { this.gate = gate;
+    private ProposalService(RaftNode raft, int maxEntryBytes, ProposalGate gate) {
+        this.gate = gate;
         this.raft = raft;
         this.maxEntryBytes = maxEntryBytes;
     }
@@ -76,10 +78,18 @@ private volatile long lastRefused;
             return;
         }
         Status refusal = gate.refusal(entry);
-if (refusal != null) {
-if (lastRefused != from) { lastRefused = from; LOG.warn("rejected a forwarded proposal from={} reason={}", Long.toHexString(from), refusal.getDescription()); }
-reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.NOT_CAPABLE.name())); return; }
-raft.propose(new ForwardedProposal(ByteBuffer.wrap(body), entry.commands(), Proposal.ANY_TERM, reply));
+        if (refusal != null) {
+            if (lastRefused != from) {
+                lastRefused = from;
+                LOG.warn(
+                        "rejected a forwarded proposal from={} reason={}",
+                        Long.toHexString(from),
+                        refusal.getDescription());
+            }
+            reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.NOT_CAPABLE.name()));
+            return;
+        }
+        raft.propose(new ForwardedProposal(ByteBuffer.wrap(body), entry.commands(), Proposal.ANY_TERM, reply));
     }
 
     /** Fails the write without effect. Unlike BUSY, the follower does not retry this. */

@@ -46,7 +46,8 @@ public final class Proposer implements AutoCloseable {
     private final RaftNode raft;
     private final PeerNetwork peers;
     private final OwnProposals own;
-    private final TimeoutCause timeouts; private final ProposalGate gate;
+    private final TimeoutCause timeouts;
+    private final ProposalGate gate;
     private final long memberId;
     private final int maxRequestBytes;
     private final LoopContext shared;
@@ -75,7 +76,9 @@ public final class Proposer implements AutoCloseable {
             LoopContext shared,
             Duration requestTimeout,
             RequestMetrics metrics,
-            ScheduledExecutorService timer, ProposalGate gate) { this.gate = gate;
+            ScheduledExecutorService timer,
+            ProposalGate gate) {
+        this.gate = gate;
         this.metrics = metrics;
         this.raft = raft;
         this.peers = peers;
@@ -98,8 +101,12 @@ public final class Proposer implements AutoCloseable {
             listener.failed(EtcdError.REQUEST_TOO_LARGE.exception());
             return;
         }
-Status refusal = gate.refusal(command, size);
-if (refusal != null) { metrics.failed(List.of(command), 0); listener.failed(refusal.asRuntimeException()); return; }
+        Status refusal = gate.refusal(command, size);
+        if (refusal != null) {
+            metrics.failed(List.of(command), 0);
+            listener.failed(refusal.asRuntimeException());
+            return;
+        }
         EntryBatcher batcher = context == null
                 ? null
                 : batchers.computeIfAbsent(context, loop -> new EntryBatcher(loop, this::propose));
@@ -151,22 +158,29 @@ if (refusal != null) { metrics.failed(List.of(command), 0); listener.failed(refu
      * Proposes a member's own commands in one entry, regardless of the size limit for clients. Returns the outcome of the
      * first.
      */
-public CompletableFuture<Outcome> submitTogether(List<Command> commands) {
-CompletableFuture<Outcome> first = new CompletableFuture<>();
-List<OutcomeListener> listeners = new ArrayList<>();
-for (Command command : commands) {
-Status refusal = gate.refusal(command, CommandCodec.sizeOf(command));
-if (refusal != null) { return CompletableFuture.failedFuture(refusal.asRuntimeException()); }
-listeners.add(OutcomeListener.completing(first)); }
-propose(new ArrayList<>(commands), listeners, shared, System.nanoTime());
-return first; }
+    public CompletableFuture<Outcome> submitTogether(List<Command> commands) {
+        CompletableFuture<Outcome> first = new CompletableFuture<>();
+        List<OutcomeListener> listeners = new ArrayList<>();
+        for (Command command : commands) {
+            Status refusal = gate.refusal(command, CommandCodec.sizeOf(command));
+            if (refusal != null) {
+                return CompletableFuture.failedFuture(refusal.asRuntimeException());
+            }
+            listeners.add(OutcomeListener.completing(first));
+        }
+        propose(new ArrayList<>(commands), listeners, shared, System.nanoTime());
+        return first;
+    }
 
     /**
      * Proposes a command only if this member is the leader of the given term. Completes when it is applied locally;
      * after a failure it may still be applied.
      */
-    public CompletableFuture<Void> submitAsLeader(Command command, long term) { Status refusal = gate.refusal(command, CommandCodec.sizeOf(command));
-if (refusal != null) { return CompletableFuture.failedFuture(refusal.asRuntimeException()); }
+    public CompletableFuture<Void> submitAsLeader(Command command, long term) {
+        Status refusal = gate.refusal(command, CommandCodec.sizeOf(command));
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal.asRuntimeException());
+        }
         List<Command> commands = List.of(command);
         byte[] entry = CommandCodec.encode(memberId, sequence.getAndIncrement(), commands);
         CompletableFuture<Void> applied = new CompletableFuture<>();

@@ -32,7 +32,8 @@ final class LocalSpace {
 
     private static final long MAX_RESPONSE_BYTES = 64 << 20;
 
-    private final StateMachine state; private final AlarmStore alarms;
+    private final StateMachine state;
+    private final AlarmStore alarms;
     private final Lessor leases;
     private final LongSupplier maxLeases;
     private final Path dataDir;
@@ -45,7 +46,8 @@ final class LocalSpace {
     }
 
     LocalSpace(StateMachine state, Path dataDir, HeapSpaceGuard heap, long heapBytes, LongSupplier maxLeases) {
-        this.state = state; this.alarms = state.alarms();
+        this.state = state;
+        this.alarms = state.alarms();
         this.leases = state.leases();
         this.maxLeases = maxLeases;
         this.dataDir = dataDir;
@@ -63,7 +65,9 @@ final class LocalSpace {
         if (alarms.anyActive() && !alarms.active(AlarmType.NOSPACE).isEmpty()) {
             return Optional.of("the standby has a NOSPACE alarm: free space, then run etcdctl alarm disarm");
         }
-        if (state.dbSizeInUse() + COPIES * bytes >= state.members().levels().capacity().getDataBytes() || heap.level(COPIES * bytes) >= 1) {
+        if (state.dbSizeInUse() + COPIES * bytes
+                        >= state.members().levels().capacity().getDataBytes()
+                || heap.level(COPIES * bytes) >= 1) {
             return Optional.of("the source's data does not fit the in-memory engine: raise --memory-budget");
         }
         return excessLeases().or(() -> bytes > StepLog.STEP_BYTES ? diskShortage(COPIES * bytes) : Optional.empty());

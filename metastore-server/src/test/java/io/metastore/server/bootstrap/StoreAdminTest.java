@@ -1,6 +1,5 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.server.replication.ProposalGate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +15,7 @@ import io.metastore.server.process.Eventually;
 import io.metastore.server.replication.Applier;
 import io.metastore.server.replication.LoopContext;
 import io.metastore.server.replication.OwnProposals;
+import io.metastore.server.replication.ProposalGate;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.replication.TimeoutCause;
@@ -67,7 +67,8 @@ class StoreAdminTest {
                             LoopContext.shared(Runnable::run),
                             BOUND,
                             metrics,
-                            GlobalEventExecutor.INSTANCE, new ProposalGate(state))) {
+                            GlobalEventExecutor.INSTANCE,
+                            new ProposalGate(state))) {
                 Eventually.await(BOUND, () -> "an entry is applied", () -> raft.appliedIndex() > 1);
                 proposer.submit(new Command.Put(PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("k"))

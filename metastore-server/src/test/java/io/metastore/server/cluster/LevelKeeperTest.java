@@ -1,24 +1,26 @@
 package io.metastore.server.cluster;
 
+import static io.metastore.server.cluster.LevelSimulation.CURRENT;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.api.log.Capacity;
+import io.metastore.server.cluster.LevelSimulation.Node;
+import io.metastore.server.data.StartException;
+import io.metastore.storage.state.Command;
 import java.util.Random;
 import java.util.concurrent.ExecutionException;
-import org.junit.jupiter.params.provider.ValueSource;
-import io.metastore.storage.state.Command;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.metastore.server.data.StartException;
 import org.junit.jupiter.api.Timeout;
-import io.metastore.api.log.Capacity;
-import static io.metastore.server.cluster.LevelSimulation.CURRENT;
-import io.metastore.server.cluster.LevelSimulation.Node;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class LevelKeeperTest {
     @Test
     void newClusterNeverPollsAndAnUnreachableMemberChangesNothing() throws Exception {
         try (LevelSimulation cluster = new LevelSimulation(CURRENT, CURRENT, CURRENT)) {
-            cluster.node(2).capacity = Capacity.newBuilder().setHeapBytes(7000).setDataBytes(3000).build();
+            cluster.node(2).capacity =
+                    Capacity.newBuilder().setHeapBytes(7000).setDataBytes(3000).build();
             cluster.node(2).start(CURRENT);
             cluster.node(2).running = false;
             cluster.node(1).start(CURRENT);
@@ -82,7 +84,8 @@ class LevelKeeperTest {
             cluster.node(0).hold(2);
             restartAll(cluster, CURRENT);
 
-            assertThat(cluster.nodes).allMatch(node -> node.mark() == 2 && node.levels().level() == 2);
+            assertThat(cluster.nodes)
+                    .allMatch(node -> node.mark() == 2 && node.levels().level() == 2);
         }
     }
 
@@ -107,7 +110,8 @@ class LevelKeeperTest {
                 cluster.settle();
                 for (Node node : cluster.nodes) {
                     assertThat(node.levels().level()).isEqualTo(CURRENT);
-                    assertThat(node.levels().toRecord()).isEqualTo(cluster.node(0).levels().toRecord());
+                    assertThat(node.levels().toRecord())
+                            .isEqualTo(cluster.node(0).levels().toRecord());
                 }
             } catch (Exception | AssertionError failure) {
                 throw new AssertionError("seed " + seed, failure);
@@ -136,7 +140,9 @@ class LevelKeeperTest {
                 // The next tick continues.
             }
             int lowestMark = cluster.nodes.stream().mapToInt(Node::mark).min().orElseThrow();
-            assertThat(cluster.nodes).as("step %d", step).noneMatch(each -> each.isCurrent() && each.levels().level() > lowestMark);
+            assertThat(cluster.nodes)
+                    .as("step %d", step)
+                    .noneMatch(each -> each.isCurrent() && each.levels().level() > lowestMark);
         }
     }
 

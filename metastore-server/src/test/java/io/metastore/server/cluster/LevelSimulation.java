@@ -1,24 +1,25 @@
 package io.metastore.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.ArrayList;
-import java.util.concurrent.ExecutionException;
-import io.metastore.storage.engine.MemoryEngine;
-import java.util.Optional;
-import io.metastore.server.memory.ClusterLimits;
-import io.metastore.storage.cluster.Levels;
-import io.metastore.storage.state.StateMachine;
-import io.metastore.storage.mvcc.MvccConfig;
+
 import io.metastore.api.EtcdError;
-import java.util.function.BooleanSupplier;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.state.Command;
-import java.util.concurrent.CompletableFuture;
-import java.util.List;
-import io.metastore.server.data.StartException;
-import java.util.Arrays;
-import io.metastore.storage.cluster.Member;
 import io.metastore.api.log.Capacity;
+import io.metastore.server.data.StartException;
+import io.metastore.server.memory.ClusterLimits;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
 
 /** Members of several releases with real state machines and {@link LevelKeeper}s, on a simulated log. */
 final class LevelSimulation implements AutoCloseable {
@@ -38,7 +39,8 @@ final class LevelSimulation implements AutoCloseable {
             nodes.add(new Node(nodes.size() + 1, Math.max(2, release)));
         }
         append(new Command.FoundCluster(nodes.stream()
-                .map(node -> new Member(node.id, "m" + node.id, List.of(), List.of("http://m:2379"), false)).toList()));
+                .map(node -> new Member(node.id, "m" + node.id, List.of(), List.of("http://m:2379"), false))
+                .toList()));
         for (int i = 0; i < releases.length; i++) {
             assertThat(node(i).start(releases[i])).isTrue();
         }
@@ -123,7 +125,8 @@ final class LevelSimulation implements AutoCloseable {
         }
 
         void hold(int level) {
-            append(new Command.MergeLevels(levels().withHold(level, state.appliedIndex()).toRecord()));
+            append(new Command.MergeLevels(
+                    levels().withHold(level, state.appliedIndex()).toRecord()));
         }
 
         void tick() throws ExecutionException, InterruptedException, StartException {
@@ -135,7 +138,10 @@ final class LevelSimulation implements AutoCloseable {
         private void catchUp() {
             for (int index = (int) state.appliedIndex() + 1; index <= log.size(); index++) {
                 Command command = log.get(index - 1);
-                state.apply(release < CURRENT && command instanceof Command.MergeLevels ? new Command.NoOp() : command, index, 1);
+                state.apply(
+                        release < CURRENT && command instanceof Command.MergeLevels ? new Command.NoOp() : command,
+                        index,
+                        1);
                 state.commit(index, 1);
             }
         }
@@ -150,7 +156,9 @@ final class LevelSimulation implements AutoCloseable {
             if (fails.getAsBoolean()) {
                 throw new StartException("the disk is full");
             }
-            assertThat(Math.max(2, level) >= mark || purged).as("the log is purged before the mark falls").isTrue();
+            assertThat(Math.max(2, level) >= mark || purged)
+                    .as("the log is purged before the mark falls")
+                    .isTrue();
             mark = Math.max(2, level);
             purged = false;
         }
@@ -177,7 +185,9 @@ final class LevelSimulation implements AutoCloseable {
         @Override
         public CompletableFuture<Optional<PeerStatus.Report>> poll(long peer) {
             polls++;
-            return CompletableFuture.completedFuture(Optional.of(node((int) peer - 1)).filter(node -> node.running).map(Node::report));
+            return CompletableFuture.completedFuture(Optional.of(node((int) peer - 1))
+                    .filter(node -> node.running)
+                    .map(Node::report));
         }
 
         /** Releases of level 1 send two fields, and those of level 2 four. */

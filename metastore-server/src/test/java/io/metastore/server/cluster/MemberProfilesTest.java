@@ -1,35 +1,43 @@
 package io.metastore.server.cluster;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.metastore.api.rpc.AuthRoleAddRequest;
-import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.DowngradeRequest;
-import java.util.stream.Stream;
-import io.metastore.api.rpc.MemberAddRequest;
-import io.metastore.api.rpc.AuthGrpc;
-import java.util.Map;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.server.config.Flag;
-import io.metastore.api.rpc.LeaseGrantRequest;
-import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import io.metastore.server.process.Eventually;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import org.junit.jupiter.api.Timeout;
-import com.google.common.util.concurrent.Futures;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import io.metastore.server.cluster.LocalCluster.LocalMember;
+
+import com.google.common.util.concurrent.Futures;
+import io.metastore.api.rpc.AuthGrpc;
+import io.metastore.api.rpc.AuthRoleAddRequest;
+import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.DowngradeRequest.DowngradeAction;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.server.cluster.LocalCluster.LocalMember;
+import io.metastore.server.config.Flag;
+import io.metastore.server.process.Eventually;
+import io.metastore.storage.cluster.FeatureLevel;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Levels and capacities on running members. */
 @Tag("member")
 @Timeout(120)
 class MemberProfilesTest {
-    private static final Map<Flag, String> LARGE = Map.of(Flag.MEMORY_BUDGET, "268435456", Flag.STORAGE_ENGINE, "rocksdb",
-            Flag.MAX_REQUEST_BYTES, "4194304", Flag.STRICT_RECONFIG_CHECK, "false");
+    private static final Map<Flag, String> LARGE = Map.of(
+            Flag.MEMORY_BUDGET,
+            "268435456",
+            Flag.STORAGE_ENGINE,
+            "rocksdb",
+            Flag.MAX_REQUEST_BYTES,
+            "4194304",
+            Flag.STRICT_RECONFIG_CHECK,
+            "false");
     private static final Map<Flag, String> SMALL = Map.of(Flag.MEMORY_BUDGET, "67108864");
     private static final int TOO_MANY_LEASES = 11_000;
 
@@ -43,11 +51,13 @@ class MemberProfilesTest {
             grantTooManyLeases(first);
             add(cluster, "m2", false);
 
-            String refusal = catchThrowable(() -> cluster.join("m2", SMALL)).getCause().getMessage();
+            String refusal =
+                    catchThrowable(() -> cluster.join("m2", SMALL)).getCause().getMessage();
             assertThat(refusal).contains("too small for the cluster's 11000 leases", "raise --memory-budget to");
             first.put("the quorum does not include the refused member");
 
-            cluster.join("m2", Map.of(Flag.MEMORY_BUDGET, refusal.substring(refusal.lastIndexOf(' ') + 1))).put("joined");
+            cluster.join("m2", Map.of(Flag.MEMORY_BUDGET, refusal.substring(refusal.lastIndexOf(' ') + 1)))
+                    .put("joined");
             cluster.stop(first);
             assertThatThrownBy(() -> cluster.join("m1", SMALL)).hasStackTraceContaining("too small");
             cluster.join("m1").put("restarted");
@@ -74,10 +84,13 @@ class MemberProfilesTest {
             add(cluster, "m2", false);
             cluster.join("m2", SMALL);
             large.put("applied after the profile");
-            AuthRoleAddRequest role = AuthRoleAddRequest.newBuilder().setName("r".repeat(1 << 20)).build();
+            AuthRoleAddRequest role =
+                    AuthRoleAddRequest.newBuilder().setName("r".repeat(1 << 20)).build();
 
-            assertThatThrownBy(() -> large.put("k".repeat(3 << 20))).hasMessageContaining("too large for the smallest member");
-            assertThatThrownBy(() -> AuthGrpc.newBlockingStub(large.channel()).roleAdd(role)).hasMessageContaining("no memory for more users");
+            assertThatThrownBy(() -> large.put("k".repeat(3 << 20)))
+                    .hasMessageContaining("too large for the smallest member");
+            assertThatThrownBy(() -> AuthGrpc.newBlockingStub(large.channel()).roleAdd(role))
+                    .hasMessageContaining("no memory for more users");
         }
     }
 
@@ -98,19 +111,23 @@ class MemberProfilesTest {
             LocalMember follower = cluster.awaitFollower();
             Path identity = directory.resolve(follower.name()).resolve("member/identity");
             Map<Flag, String> inMemory = Map.of(Flag.STORAGE_ENGINE, "memory");
-            assertThatThrownBy(() -> downgrade(leader, DowngradeAction.ENABLE, "level-99")).hasMessageContaining("unknown feature level");
+            assertThatThrownBy(() -> downgrade(leader, DowngradeAction.ENABLE, "level-99"))
+                    .hasMessageContaining("unknown feature level");
             downgrade(leader, DowngradeAction.VALIDATE, "level-1");
             assertThat(leader.get("/metrics")).contains(levelMetric(FeatureLevel.supported()));
 
             downgrade(leader, DowngradeAction.ENABLE, "level-1");
             assertThat(identity).content().startsWith("format=2");
             cluster.stop(follower);
-            assertThatThrownBy(() -> cluster.join(follower.name(), inMemory)).hasStackTraceContaining("--storage-engine cannot change");
+            assertThatThrownBy(() -> cluster.join(follower.name(), inMemory))
+                    .hasStackTraceContaining("--storage-engine cannot change");
             LocalMember restarted = cluster.join(follower.name());
             assertThat(restarted.get("/metrics")).contains(levelMetric(1));
 
             downgrade(restarted, DowngradeAction.CANCEL, "");
-            Eventually.await(LocalCluster.BOUND, () -> "the level rises", () -> restarted.get("/metrics").contains(levelMetric(FeatureLevel.supported())));
+            Eventually.await(LocalCluster.BOUND, () -> "the level rises", () -> restarted
+                    .get("/metrics")
+                    .contains(levelMetric(FeatureLevel.supported())));
             cluster.stop(restarted);
             cluster.join(follower.name(), inMemory).put("in memory");
         }
@@ -121,18 +138,30 @@ class MemberProfilesTest {
     }
 
     private static void downgrade(LocalMember member, DowngradeAction action, String target) {
-        MaintenanceGrpc.newBlockingStub(member.channel()).downgrade(DowngradeRequest.newBuilder().setAction(action).setVersion(target).build());
+        MaintenanceGrpc.newBlockingStub(member.channel())
+                .downgrade(DowngradeRequest.newBuilder()
+                        .setAction(action)
+                        .setVersion(target)
+                        .build());
     }
 
     private static void add(LocalCluster cluster, String name, boolean learner) throws Exception {
-        cluster.awaitLeader().cluster().memberAdd(MemberAddRequest.newBuilder().addPeerURLs(cluster.newPeerUrl(name)).setIsLearner(learner).build());
+        cluster.awaitLeader()
+                .cluster()
+                .memberAdd(MemberAddRequest.newBuilder()
+                        .addPeerURLs(cluster.newPeerUrl(name))
+                        .setIsLearner(learner)
+                        .build());
     }
 
     private static void grantTooManyLeases(LocalMember member) throws Exception {
         var leases = LeaseGrpc.newFutureStub(member.channel());
         LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(3600).build();
         for (int granted = 0; granted < TOO_MANY_LEASES; granted += 500) {
-            Futures.allAsList(Stream.generate(() -> leases.leaseGrant(grant)).limit(500).toList()).get();
+            Futures.allAsList(Stream.generate(() -> leases.leaseGrant(grant))
+                            .limit(500)
+                            .toList())
+                    .get();
         }
     }
 }

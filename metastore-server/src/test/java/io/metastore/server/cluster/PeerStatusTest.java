@@ -1,11 +1,10 @@
 package io.metastore.server.cluster;
 
-import io.metastore.api.log.Capacity;
-import io.metastore.api.log.LevelRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.api.log.Capacity;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.raft.PeerTransport;
-
 import io.metastore.server.peer.PeerException;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -26,7 +25,8 @@ class PeerStatusTest {
         queued.forEach(Runnable::run);
 
         assertThat(responses)
-                .containsExactly("0000000000000007" + "4000000000000000" + "0000000000000003" + "0000000000000004" + "00000000");
+                .containsExactly(
+                        "0000000000000007" + "4000000000000000" + "0000000000000003" + "0000000000000004" + "00000000");
     }
 
     @Test
@@ -39,7 +39,16 @@ class PeerStatusTest {
     }
 
     private void request(Executor executor) {
-        PeerStatus.handler(() -> new PeerStatus.Report(appliedIndex, 2, Capacity.newBuilder().setHeapBytes(3).setDataBytes(4).build(), LevelRecord.getDefaultInstance()), executor)
+        PeerStatus.handler(
+                        () -> new PeerStatus.Report(
+                                appliedIndex,
+                                2,
+                                Capacity.newBuilder()
+                                        .setHeapBytes(3)
+                                        .setDataBytes(4)
+                                        .build(),
+                                LevelRecord.getDefaultInstance()),
+                        executor)
                 .handle(1, new byte[0], new PeerTransport.Reply() {
                     @Override
                     public void answered(byte[] body) {

@@ -48,7 +48,8 @@ class IdentityTest {
         try (DataDirectory data = DataDirectory.open(directory)) {
             IDENTITY.write(data);
             Files.writeString(
-                    data.identityFile(), Files.readString(data.identityFile()).replaceFirst("format=[0-9]+", "format=\u0662"));
+                    data.identityFile(),
+                    Files.readString(data.identityFile()).replaceFirst("format=[0-9]+", "format=\u0662"));
 
             assertThat(Identity.read(data)).isEqualTo(IDENTITY);
         }

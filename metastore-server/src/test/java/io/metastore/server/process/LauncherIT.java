@@ -142,7 +142,8 @@ class LauncherIT {
         String etcdVersion = "etcd Version: 3\\.7\\.\\d+\nGit SHA: .*\nGo Version: .*\nGo OS/Arch: .*\n";
         assertThat(output(etcd, "--version")).matches(etcdVersion);
         assertThat(output(etcd, "--name=a", "--version")).matches(etcdVersion);
-        assertThat(output(metastore, "--version")).matches(etcdVersion + "MetaStore Version: \\d.*\nMetaStore Commit: \\w+\nFeature Level: \\d+\n");
+        assertThat(output(metastore, "--version"))
+                .matches(etcdVersion + "MetaStore Version: \\d.*\nMetaStore Commit: \\w+\nFeature Level: \\d+\n");
     }
 
     private static String output(String... command) throws IOException {

@@ -1,23 +1,25 @@
 package io.metastore.server.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.metastore.storage.engine.MemoryEngine;
-import io.metastore.storage.state.StateMachine;
-import io.metastore.storage.mvcc.MvccConfig;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.state.Command;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import io.metastore.storage.state.EntryCommands;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.AfterEach;
-import io.metastore.api.log.StandbyStep;
-import io.metastore.storage.cluster.Member;
+
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.api.log.StandbyStep;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.EntryCommands;
+import io.metastore.storage.state.StateMachine;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 class ProposalGateTest {
-    private static final Command BEGIN = new Command.Standby(StandbyStep.newBuilder().setBegin(true).build());
+    private static final Command BEGIN =
+            new Command.Standby(StandbyStep.newBuilder().setBegin(true).build());
     private static final Member JOINER = new Member(2, "", List.of("http://b:2380"), List.of(), false);
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
@@ -25,7 +27,8 @@ class ProposalGateTest {
 
     @BeforeEach
     void createCluster() {
-        apply(new Command.FoundCluster(List.of(new Member(1, "a", List.of(), List.of("http://a:2379"), false), JOINER)));
+        apply(new Command.FoundCluster(
+                List.of(new Member(1, "a", List.of(), List.of("http://a:2379"), false), JOINER)));
     }
 
     @AfterEach
@@ -65,12 +68,17 @@ class ProposalGateTest {
 
         apply(profile(1, FeatureLevel.PROFILES));
         assertThat(gate.refusal(new EntryCommands(2, 1, List.of(publish)))).isNotNull();
-        assertThat(gate.refusal(new EntryCommands(2, 1, List.of(publish, profile(2, FeatureLevel.PROFILES))))).isNull();
+        assertThat(gate.refusal(new EntryCommands(2, 1, List.of(publish, profile(2, FeatureLevel.PROFILES)))))
+                .isNull();
     }
 
     private Command profile(long member, int level) {
-        MemberProfile profile = MemberProfile.newBuilder().setMemberId(member).setSupportedLevel(level).setAcceptedLevel(level)
-                .setCapacity(Capacity.newBuilder().setRequestBytes(2 << 20)).build();
+        MemberProfile profile = MemberProfile.newBuilder()
+                .setMemberId(member)
+                .setSupportedLevel(level)
+                .setAcceptedLevel(level)
+                .setCapacity(Capacity.newBuilder().setRequestBytes(2 << 20))
+                .build();
         return new Command.MergeLevels(state.members().levels().with(profile, 1).toRecord());
     }
 

@@ -66,7 +66,8 @@ class ProposerTest {
                 LoopContext.shared(Runnable::run),
                 TIMEOUT,
                 metrics,
-                GlobalEventExecutor.INSTANCE, new ProposalGate(state));
+                GlobalEventExecutor.INSTANCE,
+                new ProposalGate(state));
     }
 
     @Test

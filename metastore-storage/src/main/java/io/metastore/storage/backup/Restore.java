@@ -1,14 +1,14 @@
 package io.metastore.storage.backup;
 
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.api.log.MemberProfile;
-import io.metastore.api.log.LevelRecord;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.metastore.api.log.LevelRecord;
+import io.metastore.api.log.MemberProfile;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
 import io.metastore.storage.cluster.AlarmStore;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.Bucket;
@@ -104,18 +104,27 @@ public final class Restore {
         EtcdSnapshotReader.Auth auth = reader.auth();
         AuthStore.restore(batch, auth.enabled(), auth.revision(), auth.users(), auth.roles());
         MemberStore memberStore = new MemberStore(engine);
-        members.forEach(member -> memberStore.put(batch, member)); memberStore.mergeLevels(batch, importedProfiles(members));
+        members.forEach(member -> memberStore.put(batch, member));
+        memberStore.mergeLevels(batch, importedProfiles(members));
         write();
     }
 
     /** Members that have served under etcd would count as the oldest release until they start. */
-private static LevelRecord importedProfiles(List<Member> members) {
-LevelRecord.Builder record = LevelRecord.newBuilder();
-for (Member member : members) { if (!member.clientUrls().isEmpty()) {
-record.addProfiles(MemberProfile.newBuilder().setMemberId(member.id()).setSupportedLevel(FeatureLevel.supported()).setAcceptedLevel(FeatureLevel.STANDBY).setDirectoryLevel(FeatureLevel.STANDBY)); } }
-return record.build(); }
+    private static LevelRecord importedProfiles(List<Member> members) {
+        LevelRecord.Builder record = LevelRecord.newBuilder();
+        for (Member member : members) {
+            if (!member.clientUrls().isEmpty()) {
+                record.addProfiles(MemberProfile.newBuilder()
+                        .setMemberId(member.id())
+                        .setSupportedLevel(FeatureLevel.supported())
+                        .setAcceptedLevel(FeatureLevel.STANDBY)
+                        .setDirectoryLevel(FeatureLevel.STANDBY));
+            }
+        }
+        return record.build();
+    }
 
-private void write() {
+    private void write() {
         engine.write(batch);
         batch.clear();
         lessor.publish();

@@ -1,18 +1,18 @@
 package io.metastore.storage.cluster;
 
 import com.google.protobuf.ByteString;
-import java.util.Comparator;
-import java.util.Optional;
-import java.util.Collection;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.List;
-import java.util.function.ToLongFunction;
-import java.util.function.BinaryOperator;
-import io.metastore.api.log.LevelHold;
 import io.metastore.api.log.Capacity;
-import io.metastore.api.log.MemberProfile;
+import io.metastore.api.log.LevelHold;
 import io.metastore.api.log.LevelRecord;
+import io.metastore.api.log.MemberProfile;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.function.ToLongFunction;
 
 /** The members' profiles, and the {@link FeatureLevel} and capacity that follow from them. Immutable. */
 public final class Levels {
@@ -37,10 +37,13 @@ public final class Levels {
         profiles.keySet().retainAll(members.stream().map(Member::id).toList());
         hold = record.getHold();
         level = capped(activeMembers().stream()
-                .mapToInt(member -> profile(member.id()).map(MemberProfile::getAcceptedLevel).orElse(FeatureLevel.INITIAL))
+                .mapToInt(member -> profile(member.id())
+                        .map(MemberProfile::getAcceptedLevel)
+                        .orElse(FeatureLevel.INITIAL))
                 .min()
                 .orElse(FeatureLevel.supported()));
-        List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
+        List<Member> voters =
+                members.stream().filter(member -> !member.learner()).toList();
         capacity = Capacity.newBuilder()
                 .setHeapBytes(smallest(voters, Capacity::getHeapBytes))
                 .setAuthBytes(smallest(voters, Capacity::getAuthBytes))
@@ -73,7 +76,8 @@ public final class Levels {
     /** The members that have served, whether or not they run now. */
     public List<Member> activeMembers() {
         return members.stream()
-                .filter(member -> profiles.containsKey(member.id()) || !member.clientUrls().isEmpty())
+                .filter(member -> profiles.containsKey(member.id())
+                        || !member.clientUrls().isEmpty())
                 .toList();
     }
 
@@ -90,15 +94,20 @@ public final class Levels {
     }
 
     public LevelRecord toRecord() {
-        return LevelRecord.newBuilder().addAllProfiles(profiles.values()).setHold(hold).build();
+        return LevelRecord.newBuilder()
+                .addAllProfiles(profiles.values())
+                .setHold(hold)
+                .build();
     }
 
     /** The result depends neither on the order of merges nor on repetitions. */
     public Levels merge(LevelRecord other) {
-        return new Levels(members, other.toBuilder()
-                .addAllProfiles(profiles.values())
-                .setHold(BinaryOperator.maxBy(HOLD_ORDER).apply(hold, other.getHold()))
-                .build());
+        return new Levels(
+                members,
+                other.toBuilder()
+                        .addAllProfiles(profiles.values())
+                        .setHold(BinaryOperator.maxBy(HOLD_ORDER).apply(hold, other.getHold()))
+                        .build());
     }
 
     /**
@@ -121,7 +130,9 @@ public final class Levels {
     /** Replaces the hold; level 0 ends it. */
     public Levels withHold(int heldLevel, long minVersion) {
         return merge(LevelRecord.newBuilder()
-                .setHold(LevelHold.newBuilder().setLevel(heldLevel).setVersion(Math.max(minVersion, hold.getVersion() + 1)))
+                .setHold(LevelHold.newBuilder()
+                        .setLevel(heldLevel)
+                        .setVersion(Math.max(minVersion, hold.getVersion() + 1)))
                 .build());
     }
 

@@ -1,13 +1,13 @@
 package io.metastore.storage.cluster;
 
-import io.metastore.storage.internal.FormatRecord;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.metastore.api.log.LevelRecord;
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineReader;
+import io.metastore.storage.internal.FormatRecord;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -33,7 +33,7 @@ public final class MemberStore {
 
     private static final byte[] LEVELS = "levels".getBytes(StandardCharsets.UTF_8);
 
-private final EngineReader engine;
+    private final EngineReader engine;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     // Confined to the apply thread. Includes the open batch.
@@ -42,12 +42,13 @@ private final EngineReader engine;
     private String clusterVersion = "";
     private String downgradeTarget = "";
     private LevelRecord levels = LevelRecord.getDefaultInstance();
-private boolean changed;
+    private boolean changed;
 
     // Written by the apply thread, read by all.
     private volatile Published published = new Published(List.of(), Set.of(), "", "", new Levels(List.of(), levels));
 
-    private record Published(List<Member> members, Set<Long> removed, String clusterVersion, String downgradeTarget, Levels levels) {}
+    private record Published(
+            List<Member> members, Set<Long> removed, String clusterVersion, String downgradeTarget, Levels levels) {}
 
     public MemberStore(EngineReader engine) {
         this.engine = engine;
@@ -62,14 +63,22 @@ private boolean changed;
     }
 
     /** The lowest {@link FeatureLevel} that a member needs to read the stored rows correctly. Reads the engine. */
-public int dataLevel() { return FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null) ? FeatureLevel.STANDBY : FeatureLevel.INITIAL; }
+    public int dataLevel() {
+        return FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null)
+                ? FeatureLevel.STANDBY
+                : FeatureLevel.INITIAL;
+    }
 
-public Levels levels() { return published.levels; }
+    public Levels levels() {
+        return published.levels;
+    }
 
-/** Whether the member was added to the running cluster, and has not published its attributes yet. */
-public boolean isJoining(long id) { return find(id).filter(member -> !member.hasStarted()).isPresent(); }
+    /** Whether the member was added to the running cluster, and has not published its attributes yet. */
+    public boolean isJoining(long id) {
+        return find(id).filter(member -> !member.hasStarted()).isPresent();
+    }
 
-public Optional<Member> find(long id) {
+    public Optional<Member> find(long id) {
         return published.members.stream().filter(member -> member.id() == id).findFirst();
     }
 
@@ -204,8 +213,12 @@ public Optional<Member> find(long id) {
      */
     public void publish() {
         if (changed) {
-            published =
-                    new Published(List.copyOf(members.values()), Set.copyOf(removed), clusterVersion, downgradeTarget, new Levels(members.values(), levels));
+            published = new Published(
+                    List.copyOf(members.values()),
+                    Set.copyOf(removed),
+                    clusterVersion,
+                    downgradeTarget,
+                    new Levels(members.values(), levels));
             changed = false;
             listeners.forEach(Runnable::run);
         }
@@ -228,17 +241,22 @@ public Optional<Member> find(long id) {
             }
         }
         clusterVersion = text(CLUSTER_VERSION);
-        downgradeTarget = text(DOWNGRADE_TARGET); levels = storedLevels();
+        downgradeTarget = text(DOWNGRADE_TARGET);
+        levels = storedLevels();
         changed = true;
         publish();
     }
 
     private LevelRecord storedLevels() {
- byte[] stored = engine.get(Bucket.META, LEVELS);
- try { return stored == null ? LevelRecord.getDefaultInstance() : LevelRecord.parseFrom(stored); }
- catch (InvalidProtocolBufferException corrupt) { throw new IllegalStateException("the stored feature levels are corrupt", corrupt); } }
+        byte[] stored = engine.get(Bucket.META, LEVELS);
+        try {
+            return stored == null ? LevelRecord.getDefaultInstance() : LevelRecord.parseFrom(stored);
+        } catch (InvalidProtocolBufferException corrupt) {
+            throw new IllegalStateException("the stored feature levels are corrupt", corrupt);
+        }
+    }
 
-private String text(byte[] name) {
+    private String text(byte[] name) {
         byte[] value = engine.get(Bucket.META, name);
         return value == null ? "" : new String(value, StandardCharsets.UTF_8);
     }

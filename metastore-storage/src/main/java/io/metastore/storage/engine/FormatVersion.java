@@ -1,8 +1,8 @@
 package io.metastore.storage.engine;
 
-import java.util.Arrays;
 import io.metastore.storage.internal.FormatRecord;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +38,12 @@ final class FormatVersion {
         if (version < CURRENT) {
             write(engine); // older releases cannot read the records written from now on
         }
-if (!Arrays.equals(stored, FormatRecord.flagged()) && FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null)) {
-EngineBatch batch = engine.newBatch(); batch.put(Bucket.META, KEY, FormatRecord.flagged()); engine.write(batch); }
+        if (!Arrays.equals(stored, FormatRecord.flagged())
+                && FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null)) {
+            EngineBatch batch = engine.newBatch();
+            batch.put(Bucket.META, KEY, FormatRecord.flagged());
+            engine.write(batch);
+        }
     }
 
     private static void write(KvEngine engine) {

@@ -1,8 +1,8 @@
 package io.metastore.storage.internal;
 
-import java.util.function.Predicate;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Predicate;
 
 /** The record in the {@code meta} column family that holds the state's format version. */
 public final class FormatRecord {
@@ -21,10 +21,16 @@ public final class FormatRecord {
         return "format".getBytes(StandardCharsets.US_ASCII);
     }
 
-public static byte[] flagged() { return ByteBuffer.allocate(Integer.BYTES).putInt(VERSION | STAGED).array(); }
+    public static byte[] flagged() {
+        return ByteBuffer.allocate(Integer.BYTES).putInt(VERSION | STAGED).array();
+    }
 
-public static byte[] revisionBumpKey() { return "mvcc.bump".getBytes(StandardCharsets.US_ASCII); }
+    public static byte[] revisionBumpKey() {
+        return "mvcc.bump".getBytes(StandardCharsets.US_ASCII);
+    }
 
     /** Whether a release of level 1 would misread the state: it ignores a standby's role and a revision bump. */
-public static boolean needsLevel2(Predicate<byte[]> hasMetaRow) { return hasMetaRow.test(StandbyRows.stateKey()) || hasMetaRow.test(revisionBumpKey()); }
+    public static boolean needsLevel2(Predicate<byte[]> hasMetaRow) {
+        return hasMetaRow.test(StandbyRows.stateKey()) || hasMetaRow.test(revisionBumpKey());
+    }
 }

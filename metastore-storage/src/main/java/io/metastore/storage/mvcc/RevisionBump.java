@@ -1,11 +1,9 @@
 package io.metastore.storage.mvcc;
 
-import io.metastore.storage.internal.FormatRecord;
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineReader;
+import io.metastore.storage.internal.FormatRecord;
 import java.nio.ByteBuffer;
 
 /**
@@ -23,7 +21,8 @@ public final class RevisionBump {
         return stored == null ? NONE : ByteBuffer.wrap(stored).getLong();
     }
 
-    public static void write(EngineBatch batch, long revision) { batch.put(Bucket.META, FormatRecord.key(), FormatRecord.flagged());
+    public static void write(EngineBatch batch, long revision) {
+        batch.put(Bucket.META, FormatRecord.key(), FormatRecord.flagged());
         batch.put(
                 Bucket.META,
                 KEY,

@@ -1,8 +1,7 @@
 package io.metastore.storage.state;
 
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.api.log.LevelRecord;
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.CompactionRequest;
@@ -15,6 +14,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.ClusterVersion;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import java.util.List;
 import java.util.Optional;
@@ -47,9 +47,11 @@ public sealed interface Command {
     }
 
     /** The {@link FeatureLevel} that the cluster needs before this command may be proposed. */
- default int level() { return FeatureLevel.INITIAL; }
+    default int level() {
+        return FeatureLevel.INITIAL;
+    }
 
-record Put(PutRequest request) implements Command {
+    record Put(PutRequest request) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
             Optional<EtcdError> refusal = txn.refusal(request);
@@ -224,7 +226,10 @@ record Put(PutRequest request) implements Command {
             return command.needsIntactData();
         }
 
-@Override public int level() { return command.level(); }
+        @Override
+        public int level() {
+            return command.level();
+        }
     }
 
     record ChangeAuth(AuthChange change) implements Command {
@@ -359,9 +364,12 @@ record Put(PutRequest request) implements Command {
             return txn.standby().apply(step) ? txn.applied() : new Outcome.Rejected(EtcdError.LEADER_CHANGED);
         }
 
-        @Override public int level() { return FeatureLevel.STANDBY; }
+        @Override
+        public int level() {
+            return FeatureLevel.STANDBY;
+        }
 
-/** Omits values and password hashes. */
+        /** Omits values and password hashes. */
         @Override
         public String toString() {
             return "Standby[" + step.getKindCase() + "]";
@@ -369,10 +377,14 @@ record Put(PutRequest request) implements Command {
     }
 
     /** Updates the members' profiles. Releases before {@link FeatureLevel#PROFILES} read it as a {@link NoOp}. */
-record MergeLevels(LevelRecord levels) implements Command {
-@Override public Outcome applyTo(StateTxn txn) { return txn.members().mergeLevels(levels); } }
+    record MergeLevels(LevelRecord levels) implements Command {
+        @Override
+        public Outcome applyTo(StateTxn txn) {
+            return txn.members().mergeLevels(levels);
+        }
+    }
 
-record NoOp() implements Command {
+    record NoOp() implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
             return txn.applied();

@@ -271,8 +271,13 @@ public final class CommandCodec {
             return new Payload(LogCommand.STANDBY_FIELD_NUMBER, standby.step());
         }
         if (command instanceof Command.MergeLevels merge) {
-return new Payload(LogCommand.NO_OP_FIELD_NUMBER, io.metastore.api.log.NoOp.newBuilder().setLevels(merge.levels()).build()); }
-if (command instanceof Command.NoOp) {
+            return new Payload(
+                    LogCommand.NO_OP_FIELD_NUMBER,
+                    io.metastore.api.log.NoOp.newBuilder()
+                            .setLevels(merge.levels())
+                            .build());
+        }
+        if (command instanceof Command.NoOp) {
             return new Payload(LogCommand.NO_OP_FIELD_NUMBER, io.metastore.api.log.NoOp.getDefaultInstance());
         }
         int memberChange = MemberChangeCodec.fieldOf(command);
@@ -338,7 +343,10 @@ if (command instanceof Command.NoOp) {
                 new Command.SetDowngrade(
                         ClusterVersion.parse(command.getSetDowngrade().getTarget()));
             case STANDBY -> new Command.Standby(command.getStandby());
-            case NO_OP -> command.getNoOp().hasLevels() ? new Command.MergeLevels(command.getNoOp().getLevels()) : new Command.NoOp();
+            case NO_OP ->
+                command.getNoOp().hasLevels()
+                        ? new Command.MergeLevels(command.getNoOp().getLevels())
+                        : new Command.NoOp();
             case LOG_IN ->
                 new Command.LogIn(
                         command.getLogIn().getUser(), command.getLogIn().getToken());

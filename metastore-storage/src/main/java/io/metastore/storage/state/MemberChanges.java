@@ -1,7 +1,7 @@
 package io.metastore.storage.state;
 
-import io.metastore.api.log.LevelRecord;
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.mvcc.ResponseBody;
@@ -107,9 +107,12 @@ final class MemberChanges {
         return done();
     }
 
-    Outcome mergeLevels(LevelRecord levels) { members.mergeLevels(keys.batch(), levels); return done(); }
+    Outcome mergeLevels(LevelRecord levels) {
+        members.mergeLevels(keys.batch(), levels);
+        return done();
+    }
 
-private boolean isUsedByAnother(long id, List<String> urls) {
+    private boolean isUsedByAnother(long id, List<String> urls) {
         return members.membersNow().stream()
                 .filter(member -> member.id() != id)
                 .flatMap(member -> member.peerUrls().stream())

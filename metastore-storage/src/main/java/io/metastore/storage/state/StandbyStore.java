@@ -1,6 +1,5 @@
 package io.metastore.storage.state;
 
-import io.metastore.storage.internal.FormatRecord;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
@@ -9,6 +8,7 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.EngineReader;
+import io.metastore.storage.internal.FormatRecord;
 import io.metastore.storage.internal.StandbyRows;
 import java.util.HashMap;
 import java.util.Locale;
@@ -49,8 +49,10 @@ final class StandbyStore {
     }
 
     void set(EngineBatch batch, StandbyState.Builder state) {
-        if (!now.getActive()) { batch.put(Bucket.META, FormatRecord.key(), FormatRecord.flagged()); }
-now = state.build();
+        if (!now.getActive()) {
+            batch.put(Bucket.META, FormatRecord.key(), FormatRecord.flagged());
+        }
+        now = state.build();
         batch.put(Bucket.META, StandbyRows.stateKey(), now.toByteArray());
     }
 

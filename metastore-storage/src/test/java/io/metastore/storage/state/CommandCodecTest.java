@@ -1,14 +1,14 @@
 package io.metastore.storage.state;
 
-import io.metastore.api.log.MemberProfile;
-import io.metastore.api.log.LevelRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.api.log.LogCommand;
 import io.metastore.api.log.LogEntry;
+import io.metastore.api.log.MemberProfile;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AuthRoleAddRequest;
@@ -81,7 +81,10 @@ class CommandCodecTest {
                 new Command.KeepOnlyMember(-1),
                 new Command.SetClusterVersion("3.7.0"),
                 new Command.SetDowngrade(Optional.of(new ClusterVersion(3, 6))),
-                new Command.SetDowngrade(Optional.empty()), new Command.MergeLevels(LevelRecord.newBuilder().addProfiles(MemberProfile.newBuilder().setMemberId(-7)).build()),
+                new Command.SetDowngrade(Optional.empty()),
+                new Command.MergeLevels(LevelRecord.newBuilder()
+                        .addProfiles(MemberProfile.newBuilder().setMemberId(-7))
+                        .build()),
                 new Command.NoOp(),
                 new Command.Standby(
                         StandbyStep.newBuilder().setSession(-1).setCompact(7).build()),

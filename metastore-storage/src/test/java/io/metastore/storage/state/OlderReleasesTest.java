@@ -1,24 +1,25 @@
 package io.metastore.storage.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.api.log.LevelRecord;
+import io.metastore.api.log.LogEntry;
+import io.metastore.api.log.MemberProfile;
+import io.metastore.api.log.StandbyStep;
+import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.engine.Bucket;
+import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.internal.FormatRecord;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.RevisionBump;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.engine.EngineBatch;
-import java.util.List;
-import io.metastore.storage.cluster.MemberStore;
-import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
-import io.metastore.storage.engine.Bucket;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import io.metastore.api.log.StandbyStep;
-import io.metastore.storage.internal.FormatRecord;
-import io.metastore.api.log.LogEntry;
-import io.metastore.storage.cluster.Member;
-import io.metastore.api.log.MemberProfile;
-import io.metastore.api.log.LevelRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The properties of the log and the state on which older releases depend. */
 class OlderReleasesTest {
@@ -34,14 +35,19 @@ class OlderReleasesTest {
 
     @Test
     void profilesAreANoOpThatChangesNeitherHashNorFormat() throws Exception {
-        Command merge = new Command.MergeLevels(LevelRecord.newBuilder().addProfiles(MemberProfile.newBuilder().setMemberId(1)).build());
+        Command merge = new Command.MergeLevels(LevelRecord.newBuilder()
+                .addProfiles(MemberProfile.newBuilder().setMemberId(1))
+                .build());
         apply(new Command.FoundCluster(List.of(new Member(1, "a", List.of(), List.of(), false))));
         int hash = state.hash();
 
         apply(merge);
 
         assertThat(new MemberStore(engine).levels().profile(1)).isPresent();
-        assertThat(LogEntry.parseFrom(CommandCodec.encode(1, 1, List.of(merge))).getCommands(0).hasNoOp()).isTrue();
+        assertThat(LogEntry.parseFrom(CommandCodec.encode(1, 1, List.of(merge)))
+                        .getCommands(0)
+                        .hasNoOp())
+                .isTrue();
         assertThat(state.hash()).isEqualTo(hash);
         assertThat(engine.get(Bucket.META, FormatRecord.key())).isEqualTo(PLAIN_FORMAT);
         assertThat(state.members().dataLevel()).isEqualTo(FeatureLevel.INITIAL);

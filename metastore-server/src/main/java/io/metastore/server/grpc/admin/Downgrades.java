@@ -1,19 +1,19 @@
 package io.metastore.server.grpc.admin;
 
-import java.util.OptionalInt;
-import io.metastore.server.cluster.Rollback;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.rpc.DowngradeInfo;
 import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.DowngradeResponse;
 import io.metastore.api.rpc.ResponseHeader;
+import io.metastore.server.cluster.Rollback;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.storage.cluster.ClusterVersion;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -24,17 +24,20 @@ import java.util.function.Supplier;
  */
 public final class Downgrades {
     private final MemberStore members;
-    private final Rollback rollback; private final ReadGate gate;
+    private final Rollback rollback;
+    private final ReadGate gate;
     private final Function<Command, CompletableFuture<Outcome>> submit;
     private final Supplier<ResponseHeader> header;
 
     public Downgrades(
-            MemberStore members, Rollback rollback,
+            MemberStore members,
+            Rollback rollback,
             ReadGate gate,
             Function<Command, CompletableFuture<Outcome>> submit,
             Supplier<ResponseHeader> header) {
         this.members = members;
-        this.rollback = rollback; this.gate = gate;
+        this.rollback = rollback;
+        this.gate = gate;
         this.submit = submit;
         this.header = header;
     }
@@ -52,15 +55,21 @@ public final class Downgrades {
 
     CompletableFuture<DowngradeResponse> answer(DowngradeRequest request) {
         OptionalInt level = Rollback.parse(request.getVersion());
-if (level.isPresent() && request.getAction() == DowngradeRequest.DowngradeAction.VALIDATE) { return rollback.validate(level.getAsInt()).thenApply(valid -> response()); }
-if (level.isPresent() && request.getAction() == DowngradeRequest.DowngradeAction.ENABLE) { return rollback.prepare(level.getAsInt()).thenApply(ready -> response()); }
-return switch (request.getAction()) {
+        if (level.isPresent() && request.getAction() == DowngradeRequest.DowngradeAction.VALIDATE) {
+            return rollback.validate(level.getAsInt()).thenApply(valid -> response());
+        }
+        if (level.isPresent() && request.getAction() == DowngradeRequest.DowngradeAction.ENABLE) {
+            return rollback.prepare(level.getAsInt()).thenApply(ready -> response());
+        }
+        return switch (request.getAction()) {
             case VALIDATE -> validate(request.getVersion());
             case ENABLE ->
                 ClusterVersion.parse(request.getVersion())
                         .map(target -> agree(Optional.of(target)))
                         .orElseGet(() -> refused(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT));
-            case CANCEL -> agree(Optional.empty()).thenCompose(response -> rollback.cancel().thenApply(done -> response));
+            case CANCEL ->
+                agree(Optional.empty())
+                        .thenCompose(response -> rollback.cancel().thenApply(done -> response));
             case UNRECOGNIZED -> refused(EtcdError.UNKNOWN_METHOD);
         };
     }

@@ -1,6 +1,5 @@
 package io.metastore.server.grpc.auth;
 
-import java.util.function.LongSupplier;
 import io.grpc.Status;
 import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryUse;
@@ -12,6 +11,7 @@ import io.metastore.storage.state.CommandCodec;
 import io.metastore.storage.state.Outcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Counts users and roles, which stay on the heap, against the smallest voter's limit. A change that adds to them is
@@ -29,18 +29,25 @@ public final class AuthSizeLimit implements AuthListener {
 
     private final MemoryAccount.Share memory;
     private final Function<Command, CompletableFuture<Outcome>> proposer;
-    private final LongSupplier clusterLimit; private long stateBytes;
+    private final LongSupplier clusterLimit;
+    private long stateBytes;
 
-    public AuthSizeLimit(MemoryAccount account, LongSupplier clusterLimit, Function<Command, CompletableFuture<Outcome>> proposer) {
+    public AuthSizeLimit(
+            MemoryAccount account, LongSupplier clusterLimit, Function<Command, CompletableFuture<Outcome>> proposer) {
         this.memory = account.share(MemoryUse.USERS_AND_ROLES);
-        this.clusterLimit = clusterLimit; this.proposer = proposer;
+        this.clusterLimit = clusterLimit;
+        this.proposer = proposer;
     }
 
     @Override
-    public synchronized void published(AuthState state) { long bytes = bytesOf(state); memory.release(stateBytes - bytes); stateBytes = bytes; }
+    public synchronized void published(AuthState state) {
+        long bytes = bytesOf(state);
+        memory.release(stateBytes - bytes);
+        stateBytes = bytes;
+    }
 
-/** Estimates the heap that users and roles take. */
-public static long bytesOf(AuthState state) {
+    /** Estimates the heap that users and roles take. */
+    public static long bytesOf(AuthState state) {
         long bytes = 0;
         for (var user : state.users().values()) {
             bytes += cost(1 + user.getRolesCount(), user.getSerializedSize());

@@ -83,7 +83,8 @@ public final class MemberMetrics {
         new PeerMetrics(metrics, replica.peers(), replica.memberId())
                 .bind(replica.state().members());
         metrics.whenAsked(() -> new ProcessMetrics(metrics).bind());
-        LevelMetrics.bind(metrics, replica.state()); identity();
+        LevelMetrics.bind(metrics, replica.state());
+        identity();
         proposals();
         leases();
         promotions();

@@ -1,8 +1,5 @@
 package io.metastore.server.grpc.lease;
 
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.api.log.Capacity;
-import io.metastore.api.log.MemberProfile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +12,8 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.Capacity;
+import io.metastore.api.log.MemberProfile;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
@@ -38,10 +37,9 @@ import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.Leader;
 import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.memory.ClusterLimits;
-
-
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.lease.ExpiryQueue;
@@ -50,12 +48,10 @@ import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -79,7 +75,8 @@ class LeaseServiceTest {
 
     private final AtomicLong time = new AtomicLong();
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
-    private final ClusterLimits limits = new ClusterLimits(state, Capacity.newBuilder().setHeapBytes(1 << 20).build());
+    private final ClusterLimits limits =
+            new ClusterLimits(state, Capacity.newBuilder().setHeapBytes(1 << 20).build());
     private final ExpiryQueue queue = new ExpiryQueue(time::get);
     private final Deque<Long> randomIds = new ArrayDeque<>();
     private final LeaseKeeper keeper = new LeaseKeeper(
@@ -282,10 +279,15 @@ class LeaseServiceTest {
     }
 
     private void peerReports(long heapBytes) {
-        submit(new Command.FoundCluster(
-                List.of(new Member(7, "peer", List.of("http://peer:2380"), List.of("http://peer:2380"), false), new Member(22, "self", List.of(), List.of(), false))));
-MemberProfile peer = MemberProfile.newBuilder().setMemberId(7).setAcceptedLevel(heapBytes == 0 ? FeatureLevel.INITIAL : FeatureLevel.STANDBY).setCapacity(Capacity.newBuilder().setHeapBytes(heapBytes)).build();
-submit(new Command.MergeLevels(state.members().levels().with(peer, 1).toRecord()));
+        submit(new Command.FoundCluster(List.of(
+                new Member(7, "peer", List.of("http://peer:2380"), List.of("http://peer:2380"), false),
+                new Member(22, "self", List.of(), List.of(), false))));
+        MemberProfile peer = MemberProfile.newBuilder()
+                .setMemberId(7)
+                .setAcceptedLevel(heapBytes == 0 ? FeatureLevel.INITIAL : FeatureLevel.STANDBY)
+                .setCapacity(Capacity.newBuilder().setHeapBytes(heapBytes))
+                .build();
+        submit(new Command.MergeLevels(state.members().levels().with(peer, 1).toRecord()));
     }
 
     @Test

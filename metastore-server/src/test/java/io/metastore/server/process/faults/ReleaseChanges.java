@@ -1,28 +1,29 @@
 package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.Random;
-import java.net.URI;
-import java.io.InputStream;
-import java.util.stream.Stream;
-import java.util.Map;
-import io.metastore.server.process.ProcessMember;
-import io.metastore.storage.cluster.FeatureLevel;
-import java.util.List;
-import io.metastore.server.process.Program;
-import io.metastore.server.process.Eventually;
-import java.util.ArrayList;
+
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import io.metastore.server.process.Binaries;
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.ProcessCluster;
+import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Program;
+import io.metastore.storage.cluster.FeatureLevel;
 import java.io.IOException;
-import java.util.Collections;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.util.TreeMap;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import io.metastore.server.process.ProcessCluster;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.FutureTask;
-import com.google.common.hash.Hashing;
-import com.google.common.hash.HashCode;
+import java.util.stream.Stream;
 
 /** Moves the members of a cluster between an earlier release and this build, as an operator does. */
 final class ReleaseChanges {
@@ -34,7 +35,13 @@ final class ReleaseChanges {
     private final Runnable awaitProgress;
 
     /** @param awaitProgress returns once the cluster has done more work */
-    ReleaseChanges(ProcessCluster cluster, Program earlier, Program current, int earlierLevel, Random random, Runnable awaitProgress) {
+    ReleaseChanges(
+            ProcessCluster cluster,
+            Program earlier,
+            Program current,
+            int earlierLevel,
+            Random random,
+            Runnable awaitProgress) {
         this.cluster = cluster;
         this.earlier = earlier;
         this.current = current;
@@ -95,8 +102,11 @@ final class ReleaseChanges {
     }
 
     private void downgrade(String... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of(Binaries.etcdctl().toString(),
-                "--endpoints=" + cluster.member(0).endpoint(), "--command-timeout=60s", "downgrade"));
+        List<String> command = new ArrayList<>(List.of(
+                Binaries.etcdctl().toString(),
+                "--endpoints=" + cluster.member(0).endpoint(),
+                "--command-timeout=60s",
+                "downgrade"));
         command.addAll(List.of(arguments));
         Eventually.answer(FaultContext.WORK_TIMEOUT, () -> run(command.toArray(String[]::new)));
     }
@@ -123,8 +133,10 @@ final class ReleaseChanges {
     private static void awaitLevel(List<ProcessMember> members, int level) {
         for (ProcessMember member : members) {
             Eventually.await(FaultContext.WORK_TIMEOUT, () -> "level " + level + ":\n" + member.logTail(), () -> {
-                try (InputStream metrics = URI.create(member.clientUrl() + "/metrics").toURL().openStream()) {
-                    return new String(metrics.readAllBytes(), StandardCharsets.UTF_8).contains("\nmetastore_cluster_feature_level " + level + "\n");
+                try (InputStream metrics =
+                        URI.create(member.clientUrl() + "/metrics").toURL().openStream()) {
+                    return new String(metrics.readAllBytes(), StandardCharsets.UTF_8)
+                            .contains("\nmetastore_cluster_feature_level " + level + "\n");
                 }
             });
         }

@@ -1,29 +1,30 @@
 package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.Random;
-import io.metastore.api.rpc.RangeRequest;
-import io.metastore.server.process.ProcessMember;
-import java.util.concurrent.TimeUnit;
-import io.metastore.storage.cluster.FeatureLevel;
-import org.junit.jupiter.api.io.CleanupMode;
-import java.util.List;
-import io.metastore.server.process.Program;
-import io.metastore.api.rpc.KVGrpc;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import io.metastore.server.process.Eventually;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.grpc.ManagedChannel;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.process.Binaries;
-import java.nio.file.Files;
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.ProcessCluster;
+import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Program;
 import io.metastore.server.process.StateComparison;
 import io.metastore.server.process.history.EventLog;
+import io.metastore.storage.cluster.FeatureLevel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import io.metastore.server.process.ProcessCluster;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Upgrades, rolls back and upgrades again under load, with kills, and checks the history. {@code -Dupgrade.from} names the
@@ -42,7 +43,8 @@ class UpgradeIT {
     private final long seed = Long.getLong("seed", new Random().nextLong());
     private final Pace pace = new Pace(true);
     private final Program current = configured(Binaries.metastore());
-    private final Program earlier = configured(new Program(current.name(), List.of(System.getProperty("upgrade.from")), current.environment()));
+    private final Program earlier =
+            configured(new Program(current.name(), List.of(System.getProperty("upgrade.from")), current.environment()));
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
@@ -72,7 +74,8 @@ class UpgradeIT {
                 ClusterLoad load = new ClusterLoad(source, seed, false, pace)) {
             load.start();
             String[] flags = {"--standby-of=" + source.member(0).clientUrl()};
-            try (ProcessCluster standby = new ProcessCluster(earlier.withFlags(flags), directory, LONG ? 3 : 1).start()) {
+            try (ProcessCluster standby =
+                    new ProcessCluster(earlier.withFlags(flags), directory, LONG ? 3 : 1).start()) {
                 goBackAndForth(standby, flags, () -> {
                     awaitWrites(load, 1);
                     standby.members().forEach(UpgradeIT::awaitLinearizableRead);
@@ -89,7 +92,8 @@ class UpgradeIT {
 
     private void goBackAndForth(ProcessCluster cluster, String[] flags, Runnable awaitProgress) throws Exception {
         System.out.println("seed " + seed);
-        ReleaseChanges changes = new ReleaseChanges(cluster, earlier.withFlags(flags), current.withFlags(flags), LEVEL, new Random(seed), awaitProgress);
+        ReleaseChanges changes = new ReleaseChanges(
+                cluster, earlier.withFlags(flags), current.withFlags(flags), LEVEL, new Random(seed), awaitProgress);
         awaitProgress.run();
         changes.abandonUpgrade(LONG ? 2 : cluster.members().size() / 2);
         changes.upgrade();
@@ -115,9 +119,17 @@ class UpgradeIT {
 
     private void assertRestores(Program release, Path backup, EventLog history) throws Exception {
         Path data = Files.createTempDirectory(directory, "restored").resolve("data");
-        String tool = Path.of(release.command().get(0)).resolveSibling("metastore").toString();
-        Eventually.answer(TIMEOUT, () -> ReleaseChanges.run(tool, "backup", "restore", backup.toString(),
-                "--to-revision=" + history.lastRevision(), "--data-dir=" + data));
+        String tool =
+                Path.of(release.command().get(0)).resolveSibling("metastore").toString();
+        Eventually.answer(
+                TIMEOUT,
+                () -> ReleaseChanges.run(
+                        tool,
+                        "backup",
+                        "restore",
+                        backup.toString(),
+                        "--to-revision=" + history.lastRevision(),
+                        "--data-dir=" + data));
         try (ProcessMember restored = new ProcessMember(release, data).start()) {
             assertHolds(restored, history);
         }
@@ -126,7 +138,8 @@ class UpgradeIT {
     private static void assertHolds(ProcessMember member, EventLog history) {
         ManagedChannel channel = member.channel();
         try {
-            assertThat(new StateComparison(member.memberName(), channel, history).compare(List.of())).isEmpty();
+            assertThat(new StateComparison(member.memberName(), channel, history).compare(List.of()))
+                    .isEmpty();
         } finally {
             channel.shutdownNow();
         }
@@ -138,7 +151,8 @@ class UpgradeIT {
         try {
             Eventually.await(TIMEOUT, member::logTail, () -> KVGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .range(RangeRequest.newBuilder().setKey(ResumingWatch.ZERO).build()).hasHeader());
+                    .range(RangeRequest.newBuilder().setKey(ResumingWatch.ZERO).build())
+                    .hasHeader());
         } finally {
             channel.shutdownNow();
         }
@@ -149,7 +163,8 @@ class UpgradeIT {
         for (int i = 0; i < members; i++) {
             int member = i;
             long before = load.acknowledgedWrites(member);
-            Eventually.await(TIMEOUT, () -> "a write at member " + member, () -> load.acknowledgedWrites(member) > before);
+            Eventually.await(
+                    TIMEOUT, () -> "a write at member " + member, () -> load.acknowledgedWrites(member) > before);
         }
         pace.burst();
     }
@@ -157,13 +172,18 @@ class UpgradeIT {
     private EventLog check(ClusterLoad load, int members) {
         load.stop();
         FaultReport report = new FaultReport();
-        EventLog history = new FaultRound(current, directory, new FaultRound.Plan(members, seed, List.of(), true, true, TIMEOUT), report).check(load);
+        EventLog history = new FaultRound(
+                        current, directory, new FaultRound.Plan(members, seed, List.of(), true, true, TIMEOUT), report)
+                .check(load);
         System.out.println(report.summary());
         assertThat(report.violations()).as("%s", report).isEmpty();
         return history;
     }
 
     private static Program configured(Program program) {
-        return program.withFlags("--memory-budget=268435456", "--snapshot-count=500", "--storage-engine=" + System.getProperty("upgrade.engine", "rocksdb"));
+        return program.withFlags(
+                "--memory-budget=268435456",
+                "--snapshot-count=500",
+                "--storage-engine=" + System.getProperty("upgrade.engine", "rocksdb"));
     }
 }

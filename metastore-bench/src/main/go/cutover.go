@@ -43,7 +43,7 @@ func runCutover(t *testbed, config pairConfig, apiServerProgram string) (err err
 	if c.pair, err = startSource(t, config); err != nil {
 		return err
 	}
-	if c.proxy, err = startProxy(c.source, c.followed); err != nil {
+	if c.proxy, err = startProxy(c.source); err != nil {
 		return err
 	}
 	if c.api, err = startAPIServer(t, apiServerProgram, c.proxy.url); err != nil {

@@ -19,7 +19,7 @@ import (
 func main() {
 	dir := flag.String("dir", "", "parent of the temporary directory for data and logs")
 	port := flag.Int("port", 23800, "first loopback port")
-	name := flag.String("scenario", "production", "production, cutover or standby")
+	name := flag.String("scenario", "production", "production, cutover, standby or impact")
 	phases := flag.String("phases", "", "production: comma-separated phases")
 	divisor := flag.Int("divisor", 1, "production: divides durations and counts")
 	objects := flag.Int("objects", 5000, "production: number of objects")
@@ -34,6 +34,7 @@ func main() {
 	apiServer := flag.String("kube-apiserver", "kube-apiserver", "cutover: executable")
 	rate := flag.Int("rate", 1000, "standby: writes per second")
 	duration := flag.Duration("duration", time.Minute, "standby: duration of the load")
+	backlog := flag.Int("backlog", 150_000, "impact: writes while the standby is down; the flags of standby apply too")
 	flag.Parse()
 	config.metastore = flag.Args()
 	scenario := map[string]func(*testbed) error{
@@ -44,6 +45,7 @@ func main() {
 		},
 		"cutover": func(t *testbed) error { return runCutover(t, config, *apiServer) },
 		"standby": func(t *testbed) error { return measureLag(t, config, *rate, *duration) },
+		"impact":  func(t *testbed) error { return measureImpact(t, config, *rate, *backlog, *duration) },
 	}[*name]
 	if flag.NArg() == 0 || min(*objects, *size, *updates, *seconds) < 1 ||
 		scenario == nil || min(*divisor, *rate, config.sourceSize, config.standbySize) < 1 || *duration < time.Second {

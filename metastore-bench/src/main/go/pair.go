@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os/exec"
 	"slices"
+	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -30,7 +31,6 @@ type pair struct {
 	*testbed
 	source, standby *cluster
 	sourceClient    *clientv3.Client
-	followed        *member // the source member that the standby reads
 	prefilledKeys   int64
 	dataTimeout     time.Duration // bounds the steps that read all data
 }
@@ -51,12 +51,9 @@ func startSource(t *testbed, config pairConfig) (p *pair, err error) {
 	if err = emitMean("prefill-ms", 1, func() error { return p.prefill(config.megabytes) }); err != nil {
 		return nil, err
 	}
-	if err = p.chooseFollowed(); err != nil {
-		return nil, err
-	}
 	command := slices.Concat(config.metastore[:1], []string{
 		quota,
-		"--standby-of=" + p.followed.clientURL(),
+		"--standby-of=" + strings.Join(clientURLs(p.source.members), ","),
 		"--standby-cacert=" + t.path(caFile),
 		"--standby-cert=" + t.path(certFile),
 		"--standby-key=" + t.path(keyFile),
@@ -65,19 +62,6 @@ func startSource(t *testbed, config pairConfig) (p *pair, err error) {
 		return nil, err
 	}
 	return p, nil
-}
-
-// chooseFollowed prefers a follower, because an etcd member stalls while it hashes.
-func (p *pair) chooseFollowed() error {
-	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
-	defer cancel()
-	for _, p.followed = range p.source.members {
-		status, err := p.sourceClient.Status(ctx, p.followed.clientURL())
-		if err != nil || status.Leader != status.Header.MemberId {
-			return err
-		}
-	}
-	return nil
 }
 
 // prefill writes incompressible values, one megabyte per transaction.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"sync/atomic"
 )
 
@@ -21,16 +20,13 @@ type route struct {
 	close   context.CancelFunc
 }
 
-// startProxy routes to all members except the reserved one, unless it is the only member.
-func startProxy(target *cluster, reserved *member) (*proxy, error) {
+func startProxy(target *cluster) (*proxy, error) {
 	listener, err := target.listen()
 	if err != nil {
 		return nil, err
 	}
 	p := &proxy{url: "https://" + listener.Addr().String()}
-	p.switchTo(slices.DeleteFunc(slices.Clone(target.members), func(m *member) bool {
-		return m == reserved && len(target.members) > 1
-	}))
+	p.switchTo(target.members)
 	go func() {
 		for n := 0; ; n++ {
 			client, err := listener.Accept()

@@ -1,5 +1,6 @@
 package io.metastore.bench;
 
+import io.metastore.bench.production.StandbyImpactCommand;
 import io.metastore.bench.compare.CompareCommand;
 import io.metastore.bench.compare.SmokeCommand;
 import io.metastore.bench.load.LoadCommand;
@@ -21,6 +22,7 @@ import picocli.CommandLine.Command;
             ProductionCommand.class,
             CutoverCommand.class,
             StandbyLagCommand.class,
+StandbyImpactCommand.class,
             LoadCommand.class,
             WorkloadCommand.class,
             CompareCommand.class,

@@ -26,8 +26,13 @@ public final class MistakeRun {
     private final Map<String, Action> rules = new LinkedHashMap<>();
 
     public MistakeRun(String name) {
+this(name, System.nanoTime());
+}
+
+/** @param shortSeed the default seed unless {@code -Dmistakes.steps} is set */
+public MistakeRun(String name, long shortSeed) {
         this.name = name;
-        seed = Long.getLong("seed", System.nanoTime());
+        seed = Long.getLong("seed", System.getProperty("mistakes.steps") == null ? shortSeed : System.nanoTime());
         random = new Random(seed);
     }
 

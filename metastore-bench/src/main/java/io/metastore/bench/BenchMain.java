@@ -1,11 +1,11 @@
 package io.metastore.bench;
 
-import io.metastore.bench.production.StandbyImpactCommand;
 import io.metastore.bench.compare.CompareCommand;
 import io.metastore.bench.compare.SmokeCommand;
 import io.metastore.bench.load.LoadCommand;
 import io.metastore.bench.production.CutoverCommand;
 import io.metastore.bench.production.ProductionCommand;
+import io.metastore.bench.production.StandbyImpactCommand;
 import io.metastore.bench.production.StandbyLagCommand;
 import io.metastore.bench.report.ReportCommand;
 import io.metastore.bench.scale.ScaleCommand;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
             ProductionCommand.class,
             CutoverCommand.class,
             StandbyLagCommand.class,
-StandbyImpactCommand.class,
+            StandbyImpactCommand.class,
             LoadCommand.class,
             WorkloadCommand.class,
             CompareCommand.class,

@@ -1,6 +1,5 @@
 package io.metastore.bench.production;
 
-import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
@@ -11,55 +10,70 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code standby-impact}: measures how a standby affects the clients of its source. */
-@Command(name = "standby-impact", description = "Reports etcd's write latency while a standby seeds, verifies and resumes. Needs Go.", mixinStandardHelpOptions = true)
+@Command(
+        name = "standby-impact",
+        description = "Reports etcd's write latency while a standby seeds, verifies and resumes. Needs Go.",
+        mixinStandardHelpOptions = true)
 public final class StandbyImpactCommand extends DriverCommand {
-private static final List<String> PHASES = List.of("idle", "snapshot", "seed", "verify", "resume", "reverify");
-private static final List<String> FIGURES = List.of("ms", "put-p50-ms", "put-p99-ms", "put-max-ms");
-private static final List<String> COLUMNS = List.of("Phase", "Duration, ms", "Put p50, ms", "Put p99, ms", "Put max, ms");
+    private static final List<String> PHASES = List.of("idle", "snapshot", "seed", "verify", "resume", "reverify");
+    private static final List<String> FIGURES = List.of("ms", "put-p50-ms", "put-p99-ms", "put-max-ms");
+    private static final List<String> COLUMNS =
+            List.of("Phase", "Duration, ms", "Put p50, ms", "Put p99, ms", "Put max, ms");
 
-@Option(names = "--megabytes", defaultValue = "500", description = "initial data in etcd (${DEFAULT-VALUE})")
-private int megabytes;
+    @Option(names = "--megabytes", defaultValue = "500", description = "initial data in etcd (${DEFAULT-VALUE})")
+    private int megabytes;
 
-@Option(names = "--backlog", defaultValue = "150000", description = "writes while the standby is down (${DEFAULT-VALUE})")
-private int backlog;
+    @Option(
+            names = "--backlog",
+            defaultValue = "150000",
+            description = "writes while the standby is down (${DEFAULT-VALUE})")
+    private int backlog;
 
-@Option(names = "--rate", defaultValue = "100", description = "measured writes per second (${DEFAULT-VALUE})")
-private int rate;
+    @Option(names = "--rate", defaultValue = "100", description = "measured writes per second (${DEFAULT-VALUE})")
+    private int rate;
 
-@Option(names = "--seconds", defaultValue = "15", description = "duration of each baseline (${DEFAULT-VALUE})")
-private int seconds;
+    @Option(names = "--seconds", defaultValue = "15", description = "duration of each baseline (${DEFAULT-VALUE})")
+    private int seconds;
 
-@Option(names = "--members", defaultValue = "1", description = "members of the standby (${DEFAULT-VALUE})")
-private int members;
+    @Option(names = "--members", defaultValue = "1", description = "members of the standby (${DEFAULT-VALUE})")
+    private int members;
 
-@Option(names = "--source-members", defaultValue = "3", description = "members of etcd (${DEFAULT-VALUE})")
-private int sourceMembers;
+    @Option(names = "--source-members", defaultValue = "3", description = "members of etcd (${DEFAULT-VALUE})")
+    private int sourceMembers;
 
-@Override
-int portCount() {
-return 2 * (members + sourceMembers);
-}
+    @Override
+    int portCount() {
+        return 2 * (members + sourceMembers);
+    }
 
-@Override
-int measure() throws IOException, InterruptedException {
-requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
-requireRange("--backlog", backlog, 1, 1_000_000);
-requireRange("--rate", rate, 1, 100_000);
-requireRange("--seconds", seconds, 1, 600);
-requireRange("--members", members, 1, 7);
-requireRange("--source-members", sourceMembers, 1, 7);
-List<String> notes = prepare(List.of(etcd(), metastore()));
-notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
-notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB, with a backlog of " + backlog);
-Map<String, String> figures = runOnce(metastore(), "-scenario=impact", "-etcd=" + etcd().binary(), "-source-members=" + sourceMembers,
-"-members=" + members, "-megabytes=" + megabytes, "-backlog=" + backlog, "-rate=" + rate, "-duration=" + seconds + "s");
-List<List<String>> rows = new ArrayList<>();
-for (String phase : PHASES) {
-List<String> cells = new ArrayList<>(List.of(phase));
-FIGURES.forEach(figure -> cells.add(figures.getOrDefault(phase + "-" + figure, Numbers.NOT_MEASURED)));
-rows.add(cells);
-}
-print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
-return 0;
-}
+    @Override
+    int measure() throws IOException, InterruptedException {
+        requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
+        requireRange("--backlog", backlog, 1, 1_000_000);
+        requireRange("--rate", rate, 1, 100_000);
+        requireRange("--seconds", seconds, 1, 600);
+        requireRange("--members", members, 1, 7);
+        requireRange("--source-members", sourceMembers, 1, 7);
+        List<String> notes = prepare(List.of(etcd(), metastore()));
+        notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
+        notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB, with a backlog of " + backlog);
+        Map<String, String> figures = runOnce(
+                metastore(),
+                "-scenario=impact",
+                "-etcd=" + etcd().binary(),
+                "-source-members=" + sourceMembers,
+                "-members=" + members,
+                "-megabytes=" + megabytes,
+                "-backlog=" + backlog,
+                "-rate=" + rate,
+                "-duration=" + seconds + "s");
+        List<List<String>> rows = new ArrayList<>();
+        for (String phase : PHASES) {
+            List<String> cells = new ArrayList<>(List.of(phase));
+            FIGURES.forEach(figure -> cells.add(figures.getOrDefault(phase + "-" + figure, Numbers.NOT_MEASURED)));
+            rows.add(cells);
+        }
+        print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
+        return 0;
+    }
 }

@@ -23,6 +23,7 @@ import io.metastore.internal.remote.Invoker;
 import io.metastore.internal.remote.Login;
 import io.metastore.internal.remote.Route;
 import io.metastore.internal.remote.SnapshotDownload;
+import io.metastore.internal.tls.TextFiles;
 import io.metastore.server.config.StandbyConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,9 +109,7 @@ final class Source implements AutoCloseable {
     private static @Nullable Login loginOf(StandbyConfig config) {
         Path file = config.passwordFile().orElse(null);
         try {
-            return file == null
-                    ? null
-                    : new Login(config.user(), Files.readString(file).replaceAll("\\A\\x{FEFF}|[\\r\\n]+\\z", ""));
+            return file == null ? null : new Login(config.user(), TextFiles.password(Files.readAllBytes(file)));
         } catch (IOException unreadable) {
             throw new IllegalArgumentException("cannot read --standby-password-file: " + unreadable, unreadable);
         }

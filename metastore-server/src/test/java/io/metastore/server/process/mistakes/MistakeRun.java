@@ -26,11 +26,11 @@ public final class MistakeRun {
     private final Map<String, Action> rules = new LinkedHashMap<>();
 
     public MistakeRun(String name) {
-this(name, System.nanoTime());
-}
+        this(name, System.nanoTime());
+    }
 
-/** @param shortSeed the default seed unless {@code -Dmistakes.steps} is set */
-public MistakeRun(String name, long shortSeed) {
+    /** @param shortSeed the default seed unless {@code -Dmistakes.steps} is set */
+    public MistakeRun(String name, long shortSeed) {
         this.name = name;
         seed = Long.getLong("seed", System.getProperty("mistakes.steps") == null ? shortSeed : System.nanoTime());
         random = new Random(seed);

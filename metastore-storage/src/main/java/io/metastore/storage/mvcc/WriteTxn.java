@@ -167,17 +167,40 @@ public final class WriteTxn implements ReadView {
             delete(head, 0, deleted);
             return 1;
         }
-        long count = 0;
-        PendingView now = now();
-        HeadSource.Heads heads = now.headsToChange(range);
-        long keptBytes = 0;
-        for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
-            // The first values stay, so that a small deletion with prev_kv does not read them again.
-            keptBytes += head.keyValueLength();
-            delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), count++, deleted);
-        }
+        RangeDeletion deletion = new RangeDeletion(range, deleted);
+        while (deletion.deleteSome()) {}
         stageTombstones();
-        return count;
+        return deletion.count;
+    }
+
+    /** Works in short calls. One long loop would start in the interpreter, and then cost a compilation that ends too late. */
+    private final class RangeDeletion {
+        private static final int KEYS_PER_CALL = 16;
+
+        private final PendingView now = now();
+        private final HeadSource.Heads heads;
+        private final @Nullable Consumer<Head> deleted;
+        private long keptBytes;
+        private long count;
+
+        RangeDeletion(KeyRange range, @Nullable Consumer<Head> deleted) {
+            this.heads = now.headsToChange(range);
+            this.deleted = deleted;
+        }
+
+        /** Returns false at the end of the range. */
+        boolean deleteSome() {
+            for (int i = 0; i < KEYS_PER_CALL; i++) {
+                KeyVersion head = heads.next();
+                if (head == null) {
+                    return false;
+                }
+                // The first values stay, so that a small deletion with prev_kv does not read them again.
+                keptBytes += head.keyValueLength();
+                delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), count++, deleted);
+            }
+            return true;
+        }
     }
 
     /** Like {@link #deleteRange} for each of the keys, which must be strictly ascending. */

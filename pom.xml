@@ -83,7 +83,7 @@
       SlowReaderTest, WatchRegressionTest, WatchThreadsTest,
       AdmissionTest, AuditLogTest, ChangedSettingsTest, ClientTlsTest, ClusterMetricsTest, ContinuousBackupTest, DiskSpaceTest,
       DowngradeTest, Http2ClientsTest, LivenessTest, LocalClusterTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
-      PeerTlsTest, RevisionCheckerTest, S3StorageTest, SnapshotStreamTest, StandbyTest,
+      PeerTlsTest, RestrictedBucketTest, RevisionCheckerTest, S3ConnectionTest, S3StorageTest, SnapshotStreamTest, StandbyTest,
       FailoverTest, JoinTest, MetaStoreLifecycleTest, RecipeFaultsTest, RemoteBuilderTest, RemoteContractTest, RetentionTest,
       TestClusterTest,
       CompactLoadTest, LoadCommandTest, LoadsTest, ReportCommandTest, ScenariosTest, WorkloadCommandTest

@@ -250,6 +250,81 @@ tests:
             exp_annotations:
               summary: The continuous backup is more than a minute behind. Check the log of the member.
 
+  - name: BackupNotRestorable
+    interval: 1m
+    input_series:
+      - series: metastore_backup_restorable{job="metastore", instance="bad"}
+        values: 0x60
+      - series: metastore_backup_restorable{job="metastore", instance="good"}
+        values: 0x20 1x40
+    alert_rule_test:
+      - alertname: MetaStoreBackupNotRestorable
+        eval_time: 45m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The backup of this member has no restorable current state. Check its storage and the log.
+
+  - name: BackupGap
+    interval: 1m
+    input_series:
+      - series: metastore_backup_gaps{job="metastore", instance="bad"}
+        values: 0x5 1x40
+      - series: metastore_backup_gaps{job="metastore", instance="good"}
+        values: 0x20 1x10 0x10
+    alert_rule_test:
+      - alertname: MetaStoreBackupGap
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The backup lacks some revisions. Run metastore backup verify on the directories of all members.
+
+  - name: BackupInterrupted
+    interval: 1m
+    input_series:
+      - series: metastore_backup_interruptions_total{job="metastore", instance="bad"}
+        values: 0x10 1x30
+      - series: metastore_backup_interruptions_total{job="metastore", instance="good"}
+        values: 1x40
+    alert_rule_test:
+      - alertname: MetaStoreBackupInterrupted
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The backup had to start a new chain. Check the log for deleted files or a second writer.
+
+  - name: BackupSnapshotFailing
+    interval: 1m
+    input_series:
+      - series: metastore_backup_snapshot_failing{job="metastore", instance="bad"}
+        values: 0x5 1x40
+      - series: metastore_backup_snapshot_failing{job="metastore", instance="good"}
+        values: 0x20 1x10 0x10
+    alert_rule_test:
+      - alertname: MetaStoreBackupSnapshotFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: Backup snapshots fail, so restores get slower and old files stay. Check the log of the member.
+
+  - name: BackupPruneFailing
+    interval: 1m
+    input_series:
+      - series: metastore_backup_prune_failing{job="metastore", instance="bad"}
+        values: 1x90
+      - series: metastore_backup_prune_failing{job="metastore", instance="good"}
+        values: 0x40 1x50
+    alert_rule_test:
+      - alertname: MetaStoreBackupPruneFailing
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: Old backup files cannot be deleted. Check the permissions and the lock period of the storage.
+
   - name: AuditLinesLost
     interval: 1m
     input_series:

@@ -125,6 +125,45 @@ groups:
         annotations:
           summary: The continuous backup is more than a minute behind. Check the log of the member.
 
+      - alert: MetaStoreBackupNotRestorable
+        expr: metastore_backup_restorable{job=~".*metastore.*"} == 0
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of this member has no restorable current state. Check its storage and the log.
+
+      - alert: MetaStoreBackupGap
+        expr: metastore_backup_gaps{job=~".*metastore.*"} > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup lacks some revisions. Run metastore backup verify on the directories of all members.
+
+      - alert: MetaStoreBackupInterrupted
+        expr: increase(metastore_backup_interruptions_total{job=~".*metastore.*"}[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup had to start a new chain. Check the log for deleted files or a second writer.
+
+      - alert: MetaStoreBackupSnapshotFailing
+        expr: metastore_backup_snapshot_failing{job=~".*metastore.*"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Backup snapshots fail, so restores get slower and old files stay. Check the log of the member.
+
+      - alert: MetaStoreBackupPruneFailing
+        expr: metastore_backup_prune_failing{job=~".*metastore.*"} == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Old backup files cannot be deleted. Check the permissions and the lock period of the storage.
+
       - alert: MetaStoreAuditLinesLost
         expr: increase(metastore_audit_lost_total{job=~".*metastore.*"}[15m]) > 0
         labels:

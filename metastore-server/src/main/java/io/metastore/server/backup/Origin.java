@@ -2,6 +2,7 @@ package io.metastore.server.backup;
 
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.Marker;
+import io.metastore.storage.backup.Backup;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
 import java.io.IOException;
@@ -18,8 +19,9 @@ import java.util.Optional;
  * @param index the applied index in the earlier history, with {@code term} as its term
  * @param revision the restored revision, before any bump
  * @param millis the time of the restore
+ * @param parent the lineage that the snapshot names; 0 if it names none
  */
-public record Origin(long index, long term, long revision, long millis) {
+public record Origin(long index, long term, long revision, long millis, long parent) {
 
     public static Location fileIn(Path memberDirectory) {
         return Location.of(memberDirectory.resolve("restored-from"));
@@ -29,18 +31,20 @@ public record Origin(long index, long term, long revision, long millis) {
     public static Optional<Origin> of(Marker marker) throws IOException {
         return marker.fields().containsKey("revision")
                 ? Optional.of(
-                        new Origin(marker.get("index"), marker.get("term"), marker.get("revision"), marker.get("time")))
+                        new Origin(marker.get("index"), marker.get("term"), marker.get("revision"), marker.get("time"), marker.fields().getOrDefault("parent", 0L)))
                 : Optional.empty();
     }
 
     public static Origin of(BoltFile snapshot, long millis) throws IOException {
         Scan scan = new Scan();
         snapshot.walk(scan);
-        return new Origin(scan.index, scan.term, scan.revision, millis);
+        // etcd keeps the bucket of a snapshot that it restored, but then it no longer describes the state.
+long parent = scan.lineageIndex == scan.index ? scan.lineage : 0;
+return new Origin(scan.index, scan.term, scan.revision, millis, parent);
     }
 
     public Marker toMarker() {
-        return new Marker(Map.of("index", index, "term", term, "revision", revision, "time", millis));
+        return new Marker(Map.of("index", index, "term", term, "revision", revision, "time", millis, "parent", parent));
     }
 
     private static final class Scan implements BoltVisitor {
@@ -48,6 +52,8 @@ public record Origin(long index, long term, long revision, long millis) {
         private long index;
         private long term;
         private long revision = 1;
+private long lineageIndex;
+private long lineage;
 
         @Override
         public void bucket(byte[] name) {
@@ -58,7 +64,10 @@ public record Origin(long index, long term, long revision, long millis) {
         public void entry(byte[] key, byte[] value) {
             if (bucket.equals("key")) {
                 revision = Math.max(revision, number(key));
-            } else if (bucket.equals("meta")) {
+            } else if (bucket.equals(Backup.LINEAGE_BUCKET)) {
+lineageIndex = number(key);
+lineage = number(value);
+} else if (bucket.equals("meta")) {
                 switch (new String(key, StandardCharsets.UTF_8)) {
                     case "consistent_index" -> index = number(value);
                     case "term" -> term = number(value);

@@ -305,7 +305,8 @@ final class MemberStarter {
         }
         LOG.debug("raft log opened");
         if (backup != null) {
-            threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));
+            backup.readLogFrom(raft::readEntry);
+threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));
         }
 
         Proposer proposer = startProposer(

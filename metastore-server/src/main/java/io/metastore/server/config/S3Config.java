@@ -1,6 +1,5 @@
 package io.metastore.server.config;
 
-import java.net.URL;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;

@@ -58,6 +58,8 @@ public final class StateMachine implements AutoCloseable {
      */
     private volatile boolean measureBackupSize;
 
+private volatile long backupLineage;
+
     private volatile StateObserver observer = StateObserver.NONE;
 
     // Owned by the apply thread.
@@ -355,7 +357,7 @@ public final class StateMachine implements AutoCloseable {
         long start = System.nanoTime();
         EngineSnapshot now = store.snapshot();
         AppliedMark mark = AppliedMark.read(now);
-        Backup backup = Backup.of(now, measureBackupSize, mark.index(), mark.term(), storageVersion);
+        Backup backup = Backup.of(now, measureBackupSize, mark.index(), mark.term(), storageVersion, backupLineage);
         openBackups.incrementAndGet();
         backup.onClose(() -> {
             openBackups.decrementAndGet();
@@ -365,7 +367,12 @@ public final class StateMachine implements AutoCloseable {
         return backup;
     }
 
-    /**
+    /** Sets the {@linkplain Backup#LINEAGE_BUCKET lineage} that later backups record. It is not replicated state. */
+public void setBackupLineage(long lineage) {
+backupLineage = lineage;
+}
+
+/**
      * The number of open backups.
      */
     public int openBackups() {

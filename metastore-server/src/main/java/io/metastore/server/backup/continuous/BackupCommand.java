@@ -96,13 +96,14 @@ public final class BackupCommand {
     }
 
     private void list(boolean verify) throws IOException {
-        Catalog catalog = Catalog.read(directories, verify, progress);
+        int timeline = reader().timeline();
+Catalog catalog = Catalog.read(directories, verify, progress);
         CatalogReport report = new CatalogReport(catalog, out);
         report.printSpans();
         catalog.problems().forEach(this::warn);
         catalog.omissions().forEach(this::warn);
         if (verify) {
-            report.printVerdict();
+            report.printVerdict(new History(catalog, timeline));
         }
     }
 
@@ -248,7 +249,7 @@ public final class BackupCommand {
                 .name("metastore " + NAME)
                 .addOption(Subcommands.helpOption())
                 .addSubcommand("list", command("Lists the restorable revisions and times."))
-                .addSubcommand("verify", command("Checks every file, and fails on corruption or a gap."))
+                .addSubcommand("verify", command("Checks every file, and fails on corruption or a gap.").addOption(timeline()))
                 .addSubcommand("deletes", deletes)
                 .addSubcommand("undo", undoSpec())
                 .addSubcommand("export", export)

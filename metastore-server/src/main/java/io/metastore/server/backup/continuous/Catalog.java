@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,10 @@ final class Catalog {
     private static final int CHAIN_DEPTH = 2;
 
     private final List<Chain> chains = new ArrayList<>();
-    private final List<String> problems = new ArrayList<>();
+    /** By member directory. */
+private final Map<Location, List<String>> problems = new LinkedHashMap<>();
+
+private final Set<String> links = new HashSet<>();
     private final Set<Location> found = new TreeSet<>(Comparator.comparing(Location::toString));
     /** The chains that members name as their newest, with the time at which they did. */
     private final Map<Location, Long> expected = new LinkedHashMap<>();
@@ -49,26 +52,38 @@ final class Catalog {
         return catalog;
     }
 
-    private void find(Location directory, int depth) throws IOException {
-        Location.Listing listing = directory.list();
-        for (Location file : listing.files()) {
-            if (Increment.matches(file) || file.name().equals(Chain.HEAD)) {
-                found.add(directory);
-                break;
-            }
-            if (file.name().equals(MemberDirectory.LATEST_CHAIN)) {
-                expect(file);
-                listing = directory.list(); // the member may have just added that chain
-            }
-        }
-        for (Location child : listing.directories()) {
-            if (depth > 0 && !child.name().equals("lost+found")) {
-                find(child, depth - 1);
-            }
+    /** Ignores other backups that are nested in this one, which lie at least one level deeper than its chains. */
+private void find(Location directory, int depth) throws IOException {
+    Location.Listing listing = directory.list();
+    if (listing.files().stream().anyMatch(file -> Increment.matches(file) || file.name().startsWith(Chain.HEAD))) {
+        found.add(directory);
+        return;
+    }
+    if (depth == 0) {
+        return;
+    }
+    boolean isMember = false;
+    for (Location file : listing.files()) {
+        if (file.name().startsWith(MemberDirectory.LATEST_CHAIN)) {
+            expect(file);
+            isMember = true;
+        } else if (Lineage.isLink(file)) {
+            links.add(file.name());
         }
     }
+    // The member may have just added the chain that it names.
+    for (Location child : (isMember ? directory.list() : listing).directories()) {
+        if (!child.name().equals("lost+found")) {
+            find(child, isMember ? 0 : depth - 1);
+        }
+    }
+}
 
-    private void expect(Location file) throws IOException {
+private List<String> problemsBeside(Location child) {
+    return problems.computeIfAbsent(child.parent(), member -> new ArrayList<>());
+}
+
+private void expect(Location file) throws IOException {
         try {
             Marker marker = Marker.read(file).orElse(null);
             if (marker != null) {
@@ -77,15 +92,15 @@ final class Catalog {
             }
         } catch (IOException failure) {
             StoreUnavailableException.propagate(failure);
-            problems.add(file + ": " + DataDirectory.reasonOf(failure));
+            problemsBeside(file).add(file + ": " + DataDirectory.reasonOf(failure));
         }
     }
 
     private void readChains(boolean verify, Progress progress) throws IOException {
         for (Location directory : found) {
-            Chain chain = Chain.read(directory, verify, progress);
+            Chain chain = Chain.read(directory, verify, progress, Set.of());
             chains.add(chain);
-            problems.addAll(chain.problems());
+            problemsBeside(directory).addAll(chain.problems());
             if (chain.ranges().isEmpty()) {
                 lostMillis = Math.max(lostMillis, chain.writtenMillis());
             }
@@ -96,10 +111,10 @@ final class Catalog {
             }
         }
         expected.forEach((directory, millis) -> {
-            problems.add(directory + ", the member's newest chain, is missing or has no intact snapshot");
+            problemsBeside(directory).add(directory + ", the member's newest chain, is missing or has no intact snapshot");
             lostMillis = Math.max(lostMillis, millis);
         });
-        timelines = Timeline.group(chains);
+        timelines = Timeline.group(chains, links);
     }
 
     List<Timeline> timelines() {
@@ -110,38 +125,23 @@ final class Catalog {
         return timelines.indexOf(timeline) + 1;
     }
 
-    /** The timelines that no other has replaced. Normally there is one. */
-    List<Timeline> current() throws IOException {
-        List<Timeline> current = new ArrayList<>(timelines);
-        for (Timeline later : timelines) {
-            for (Timeline earlier : List.copyOf(current)) {
-                if (later.replaces(earlier) && mayBeRelated(later, earlier)) {
-                    current.remove(earlier);
-                }
-            }
-        }
-        return current;
-    }
-
     /**
-     * Whether two timelines may belong to one cluster's history. Clusters can share a backup directory, and the restore
-     * of one must not hide the others.
+     * The last timeline of each cluster. A timeline continues its parent's cluster if it began after that cluster's end,
+     * whereas a copy that ran alongside is another cluster.
      */
-    private boolean mayBeRelated(Timeline restored, Timeline other) throws IOException {
-        return restored.clusterId() == other.clusterId()
-                || parentOf(restored).isEmpty()
-                || !Collections.disjoint(clusterIdsOfLineage(restored), clusterIdsOfLineage(other));
+List<Timeline> current() {
+    List<List<Timeline>> clusters = new ArrayList<>();
+    for (Timeline timeline : timelines) {
+        Optional<Timeline> parent = parentOf(timeline);
+        clusters.stream()
+            .filter(cluster -> parent.filter(cluster::contains).isPresent() && cluster.stream().allMatch(timeline::beganAfter))
+            .findAny()
+            .ifPresentOrElse(cluster -> cluster.add(timeline), () -> clusters.add(new ArrayList<>(List.of(timeline))));
     }
+    return clusters.stream().map(cluster -> cluster.get(cluster.size() - 1)).toList();
+}
 
-    private List<Long> clusterIdsOfLineage(Timeline timeline) throws IOException {
-        List<Long> ids = new ArrayList<>();
-        for (Timeline each = timeline; each != null; each = parentOf(each).orElse(null)) {
-            ids.add(each.clusterId());
-        }
-        return ids;
-    }
-
-    Optional<Timeline> parentOf(Timeline timeline) throws IOException {
+Optional<Timeline> parentOf(Timeline timeline) {
         return timeline.parentAmong(timelines.subList(0, timelines.indexOf(timeline)));
     }
 
@@ -152,8 +152,17 @@ final class Catalog {
 
     /** Describes the corrupt and missing files. */
     List<String> problems() {
-        return problems;
-    }
+        return problemsOf(timelines);
+}
+
+/** Leaves out the problems of members that belong only to other timelines. */
+List<String> problemsOf(List<Timeline> selected) {
+return problems.entrySet().stream().filter(member -> hasMember(selected, member.getKey()) || !hasMember(timelines, member.getKey())).flatMap(member -> member.getValue().stream()).toList();
+}
+
+private static boolean hasMember(List<Timeline> timelines, Location member) {
+return timelines.stream().flatMap(timeline -> timeline.chains().stream()).anyMatch(chain -> chain.directory().parent().equals(member));
+}
 
     /** Describes the history that was never backed up in full, for example because the directory was unavailable. */
     List<String> omissions() {

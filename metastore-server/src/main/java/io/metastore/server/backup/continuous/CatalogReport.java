@@ -6,7 +6,6 @@ import java.io.PrintStream;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 
 /** The output of {@code backup list} and {@code backup verify}. */
 record CatalogReport(Catalog catalog, PrintStream out) {
@@ -36,7 +35,7 @@ record CatalogReport(Catalog catalog, PrintStream out) {
         }
     }
 
-    private String heading(Timeline timeline) throws IOException {
+    private String heading(Timeline timeline) {
         List<Timeline> current = catalog.current();
         String status = current.size() == 1 ? "current" : "possibly current";
         String parent = catalog.parentOf(timeline)
@@ -50,30 +49,19 @@ record CatalogReport(Catalog catalog, PrintStream out) {
     }
 
     /** Throws unless the backup is complete. */
-    void printVerdict() throws IOException {
-        List<Timeline> current = catalog.current();
-        String last = current.stream()
-                .flatMap(timeline -> timeline.latest().stream()
-                        .map(span -> span.last().revision()
-                                + (current.size() > 1 ? " in timeline " + catalog.numberOf(timeline) : "")))
-                .collect(Collectors.joining(" and "));
-        if (last.isEmpty()) {
-            throw new IOException("no revision is restorable in the current timeline");
-        }
-        if (!catalog.problems().isEmpty()) {
-            throw new IOException("files are corrupt or missing; the last restorable revision is " + last);
-        }
-        for (Timeline timeline : current) {
-            Timeline.Gap gap = timeline.firstLoss().orElse(null);
-            if (gap != null) {
-                throw new IOException(gap.describe() + "; the last restorable revision before them is " + gap.before());
-            }
-            if (timeline.writtenRevision()
-                    > timeline.latest().map(span -> span.last().revision()).orElse(0L)) {
-                throw new IOException("revision " + timeline.writtenRevision()
-                        + " has no snapshot to start from; the last restorable revision is " + last);
-            }
-        }
-        out.println("All files are intact; the last restorable revision is " + last);
+    void printVerdict(History history) throws IOException {
+Timeline timeline = history.tip();
+long last = timeline.latest().orElseThrow(() -> new IOException("no revision is restorable in the current timeline")).last().revision();
+if (!history.problems().isEmpty()) {
+throw new IOException("files are corrupt or missing; the last restorable revision is " + last);
+}
+Timeline.Gap gap = timeline.firstLoss().orElse(null);
+if (gap != null) {
+throw new IOException(gap.describe() + "; the last restorable revision before them is " + gap.before());
+}
+if (timeline.writtenRevision() > last) {
+throw new IOException("revision " + timeline.writtenRevision() + " has no snapshot to start from; the last restorable revision is " + last);
+}
+out.println("All files are intact; the last restorable revision is " + last);
     }
 }

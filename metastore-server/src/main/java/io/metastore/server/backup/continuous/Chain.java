@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A chain: one directory of a member's backup, with full snapshots and an unbroken sequence of {@link Increment}s,
@@ -20,15 +21,20 @@ import java.util.Optional;
 final class Chain {
     /** Names the newest increment. It sorts first, so that a copy of a live backup reads it before the increments. */
     static final String HEAD = "00-head";
-    /** The file that holds the member's {@link Origin}. A chain that has it must also have a {@link #HEAD} file. */
+    /** Holds the {@link Lineage} and the member's {@link Origin}. A chain that has it must also have a {@link #HEAD}. */
     static final String ORIGIN = "00-origin";
+/** The field of the origin file for {@link OpenChain#seeds}. */
+static final String SEEDS = "seeds";
 
     private final Location directory;
     private final List<String> problems = new ArrayList<>();
     private final List<FullSnapshot> snapshots = new ArrayList<>();
     private final List<LogRange> ranges = new ArrayList<>();
     private final List<Span> spans = new ArrayList<>();
-    private Optional<Origin> origin = Optional.empty();
+    private final List<Location> corruptFiles = new ArrayList<>();
+private Lineage lineage;
+private boolean lacksHead = true;
+private Optional<Origin> origin = Optional.empty();
     private long headSequence;
     private long writtenRevision;
     private long writtenMillis;
@@ -36,24 +42,43 @@ final class Chain {
 
     private Chain(Location directory) {
         this.directory = directory;
+this.lineage = Lineage.of(directory, Map.of());
     }
 
     /** Reads the chain mostly from its file names, without verifying the contents. */
     static Chain read(Location directory) throws IOException {
-        return read(directory, false, Progress.none());
+        return read(directory, false, Progress.none(), Set.of());
     }
 
-    /** @param verify whether to read all files and leave out the corrupt ones */
-    static Chain read(Location directory, boolean verify, Progress progress) throws IOException {
+    /**
+     * @param verify whether to read all files and leave out the corrupt ones
+     * @param corrupt files to leave out in any case
+     */
+static Chain read(Location directory, boolean verify, Progress progress, Set<Location> corrupt) throws IOException {
         Chain chain = new Chain(directory);
         chain.readMarkers(); // before the listing, because the member may be adding files
-        List<Location> files = directory.list().files();
+        List<Location> files = new ArrayList<>();
+for (Location file : directory.list().files()) {
+if (corrupt.contains(file)) {
+chain.report(file, new IOException("failed its checksum"));
+} else {
+files.add(file);
+}
+}
+List<Location> heads = Overwrites.versions(HEAD, files);
+if (!heads.isEmpty()) {
+chain.readHead(heads.get(heads.size() - 1));
+}
+if (chain.lacksHead) {
+chain.problems.add(directory.resolve(HEAD) + " is missing, so the newest increments may be missing too");
+}
         chain.readSnapshots(files, verify, progress);
         chain.readIncrements(files, verify, progress);
         return chain;
     }
 
-    static void writeHead(Increment newest) throws IOException {
+    static void writeHead(Increment newest, Overwrites overwrites) throws IOException {
+Marker head =
         new Marker(Map.of(
                         "sequence",
                         newest.sequence(),
@@ -61,7 +86,8 @@ final class Chain {
                         newest.end().revision(),
                         "time",
                         newest.end().millis()))
-                .write(newest.file().parent().resolve(HEAD));
+                ;
+overwrites.write(newest.file().parent().resolve(HEAD), Increment.number(newest.sequence()), head);
     }
 
     Location directory() {
@@ -82,7 +108,15 @@ final class Chain {
         return problems;
     }
 
-    Optional<Origin> origin() {
+    List<Location> corruptFiles() {
+return corruptFiles;
+}
+
+Lineage lineage() {
+return lineage;
+}
+
+Optional<Origin> origin() {
         return origin;
     }
 
@@ -109,25 +143,30 @@ final class Chain {
     }
 
     private void readMarkers() throws IOException {
-        boolean needsHead = true;
+        
         try {
             Optional<Marker> marker = Marker.read(directory.resolve(ORIGIN));
-            needsHead = marker.isPresent();
+            lacksHead = marker.isPresent();
+lineage = Lineage.of(directory, marker.map(Marker::fields).orElse(Map.of()));
             origin = marker.isPresent() ? Origin.of(marker.get()) : Optional.empty();
         } catch (IOException failure) {
             report(directory.resolve(ORIGIN), failure);
         }
-        try {
-            Marker head = Marker.read(directory.resolve(HEAD)).orElse(null);
-            if (head != null) {
+        readHead(directory.resolve(HEAD));
+}
+
+private void readHead(Location file) throws IOException {
+try {
+Marker head = Marker.read(file).orElse(null);
+lacksHead &= head == null;
+if (head != null && head.get("sequence") > headSequence) {
                 headSequence = head.get("sequence");
                 writtenRevision = head.get("revision");
                 writtenMillis = head.get("time");
-            } else if (needsHead) {
-                problems.add(directory.resolve(HEAD) + " is missing, so the newest increments may be missing too");
-            }
+            } 
         } catch (IOException failure) {
-            report(directory.resolve(HEAD), failure);
+            lacksHead = false;
+report(file, failure);
         }
     }
 
@@ -228,7 +267,7 @@ final class Chain {
                 .filter(snapshot -> range.contains(snapshot.index()))
                 .toList();
         if (!bases.isEmpty()) {
-            spans.add(Span.of(directory, bases, range));
+            spans.add(Span.of(directory, lineage, bases, range));
         }
     }
 
@@ -250,7 +289,8 @@ final class Chain {
     private void report(Location file, IOException failure) throws IOException {
         StoreUnavailableException.propagate(failure);
         if (!(failure instanceof NoSuchFileException)) {
-            problems.add(file + ": " + DataDirectory.reasonOf(failure));
+            corruptFiles.add(file);
+problems.add(file + ": " + DataDirectory.reasonOf(failure));
         }
     }
 

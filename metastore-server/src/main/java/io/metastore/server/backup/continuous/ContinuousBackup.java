@@ -1,6 +1,8 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.raft.CommittedEntry;
+import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.config.ServerConfig;
@@ -13,10 +15,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,11 +29,11 @@ import org.slf4j.LoggerFactory;
 public final class ContinuousBackup implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ContinuousBackup.class);
     private static final Duration MAX_TICK = Duration.ofSeconds(1);
-    private static final Duration STALL = Duration.ofSeconds(30);
-    /** Below {@link #STALL}, after which a snapshot is canceled. */
-    private static final Duration S3_RETRY_TIME = Duration.ofSeconds(25);
-
-    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration WARN_AGE = Duration.ofSeconds(30);
+private static final Duration S3_RETRY_TIME = Duration.ofSeconds(25);
+private static final Duration CLOSE_IDLE = Duration.ofSeconds(2);
+/** Stays below a supervisor's grace period. The next start backs up the rest from the Raft log. */
+private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
     private final BackupConfig config;
     private final MemberDirectory directory;
@@ -75,8 +79,8 @@ public final class ContinuousBackup implements AutoCloseable {
         sync = new SyncMonitor(clock);
         increments = new IncrementLoop(directory, buffer, sync, config.interval(), clusterId, clock, awaitsSeed);
         snapshots = new SnapshotLoop(config, directory, state, increments, clock);
-        incrementThread = threads.newThread(increments);
-        snapshotThread = threads.newThread(snapshots);
+        incrementThread = threads.newThread(increments.activity().track(increments));
+        snapshotThread = threads.newThread(snapshots.activity().track(snapshots));
         incrementThread.start();
         snapshotThread.start();
     }
@@ -85,19 +89,33 @@ public final class ContinuousBackup implements AutoCloseable {
         return buffer;
     }
 
-    public void bindTo(Metrics metrics) {
+    /**
+     * Lets the backup proceed. Call it once Raft has started.
+     *
+     * @param entries reads the Raft log; returns empty for a truncated entry, and throws IllegalStateException once stopped
+     */
+public void readLogFrom(LongFunction<Optional<CommittedEntry>> entries) {
+increments.log().open(entries);
+}
+
+public void bindTo(Metrics metrics) {
         metrics.gauge(
                 "metastore_backup_age_seconds",
-                "Age of the newest cluster state in this member's backup; counts from startup until the first snapshot.",
+                "Age of the newest restorable state that this member has backed up, also across restarts.",
                 () -> age().toMillis() / 1e3);
-        metrics.counter(
+        Upkeep upkeep = snapshots.upkeep();
+metrics.gauge("metastore_backup_restorable", "1 if the storage lists a snapshot of this member and all increments after it.", () -> upkeep.isRestorable() ? 1 : 0);
+metrics.gauge("metastore_backup_gaps", "Ranges of revisions that this member's backup lacks and no peer in the same directory has.", upkeep::gaps);
+metrics.gauge("metastore_backup_snapshot_failing", "1 if the last attempt to back up a snapshot failed or stalled.", () -> snapshots.isFailing() ? 1 : 0);
+metrics.gauge("metastore_backup_prune_failing", "1 if the last attempt to delete old backup files failed.", () -> upkeep.isPruneFailing() ? 1 : 0);
+metrics.counter(
                 "metastore_backup_interruptions_total",
-                "Times that this member's backup lost entries and had to start a new chain.",
+                "Times that this member's backup could not continue its chain and started a new one.",
                 increments::interruptions);
     }
 
     Duration age() {
-        return increments.age();
+        return directory.age().get();
     }
 
     public Duration tickInterval() {
@@ -111,8 +129,8 @@ public final class ContinuousBackup implements AutoCloseable {
      */
     public void tick(Supplier<CompletableFuture<Void>> catchUp) {
         sync.tick(catchUp);
-        snapshots.releaseIfStalled(STALL);
-        if (age().compareTo(STALL.plus(config.interval())) > 0 && System.nanoTime() - warnedNanos > STALL.toNanos()) {
+        snapshots.releaseIfStalled();
+        if (age().compareTo(WARN_AGE.plus(config.interval())) > 0 && System.nanoTime() - warnedNanos > WARN_AGE.toNanos()) {
             warnedNanos = System.nanoTime();
             LOG.warn("backup is behind dir={} ageSeconds={}", directory.path(), age().toSeconds());
         }
@@ -121,14 +139,25 @@ public final class ContinuousBackup implements AutoCloseable {
     /** Abandons threads that do not finish in time. Interrupting one in a hung write would block the caller too. */
     @Override
     public void close() {
-        increments.stop();
-        Uninterruptibles.joinUninterruptibly(incrementThread, CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        snapshots.stop();
-        Uninterruptibles.joinUninterruptibly(snapshotThread, CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        if (incrementThread.isAlive() || snapshotThread.isAlive()) {
+        long deadline = System.nanoTime() + CLOSE_LIMIT.toNanos();
+increments.stop();
+awaitExit(incrementThread, increments.activity(), deadline);
+snapshots.stop();
+OpenChain chain = increments.chain();
+// Only the first snapshot of a chain is worth waiting for.
+boolean needed = chain != null && chain.resumedAfter() == null && !chain.isRestorable();
+awaitExit(snapshotThread, snapshots.activity(), needed ? deadline : System.nanoTime() + MAX_TICK.toNanos());
+if (incrementThread.isAlive() || snapshotThread.isAlive()) {
             LOG.warn("stopping before the backup is complete dir={}", directory.path());
         }
-        snapshots.releaseIfStalled(Duration.ZERO);
-        directory.close();
-    }
+        snapshots.release();
+directory.close();
+}
+
+private static void awaitExit(Thread thread, Activity activity, long deadlineNanos) {
+activity.reset();
+do {
+Uninterruptibles.joinUninterruptibly(thread, 100, TimeUnit.MILLISECONDS);
+} while (thread.isAlive() && !activity.isIdleFor(CLOSE_IDLE) && deadlineNanos - System.nanoTime() > 0);
+}
 }

@@ -1,8 +1,6 @@
 package io.metastore.server.backup.continuous;
 
 import io.metastore.server.replication.EntryListener;
-import io.metastore.storage.state.CommandCodec;
-import io.metastore.storage.state.EntryOrigin;
 import io.metastore.storage.state.StateMachine;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
@@ -13,10 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes entries from the apply thread to the backup thread. When full, it drops entries instead of blocking, and the
- * backup must start a new {@link Chain}.
+ * backup reads them from the {@link AppliedLog}.
  */
 final class EntryBuffer implements EntryListener {
-    private static final int ENTRY_OVERHEAD_BYTES = 160;
+    static final String OVERFLOW = "the backup directory is slower than the writes";
+
+private static final int ENTRY_OVERHEAD_BYTES = 160;
     /** Keeps each fsync short, because entries queue up meanwhile. */
     static final int INCREMENT_BYTES = 4 << 20;
 
@@ -33,6 +33,10 @@ final class EntryBuffer implements EntryListener {
 
     private long replayIndex;
     private long seeds;
+private long collectedSeeds;
+private boolean replaying;
+private boolean flushRequested;
+private boolean closed;
     private @Nullable String endReason = "not started";
 
     /** @param endReason why no entries follow these, if so */
@@ -50,10 +54,7 @@ final class EntryBuffer implements EntryListener {
 
     @Override
     public synchronized void applied(long index, long term, ByteBuffer data) {
-        EntryOrigin origin = CommandCodec.originOf(data);
-        // Sequence numbers start at a random value in each process.
-        long entryId = origin == null ? last.entryId() : origin.sequence();
-        last = new Position(index, term, state.pendingRevision(), entryId, clock.millis());
+        last = new Position(index, term, state.pendingRevision(), Position.entryIdOf(data), clock.millis()).orEntryId(last.entryId());
         if (state.pendingStandby().getSeeds() != seeds && index > replayIndex) {
             end("the standby was seeded"); // a chain must have every revision
         }
@@ -62,10 +63,11 @@ final class EntryBuffer implements EntryListener {
             discardReplayed();
         }
         if (isFull()) {
-            end("the backup directory is slower than the writes");
+            end(OVERFLOW);
         }
         if (endReason == null) {
-            entries.add(new AppliedEntry(last, data));
+            collectedSeeds = seeds;
+entries.add(new AppliedEntry(last, data));
             queuedBytes += data.remaining() + ENTRY_OVERHEAD_BYTES;
             if (queuedBytes >= wakeBytes) {
                 notifyAll();
@@ -77,11 +79,19 @@ final class EntryBuffer implements EntryListener {
     public synchronized void stateReplaced() {
         last = positionOfState();
         seeds = state.standby().getSeeds();
-        end("the member loaded a Raft snapshot");
+        if (replaying && entries.isEmpty()) {
+begin(); // the memory engine starts this way
+} else {
+end("the member loaded a Raft snapshot");
+}
     }
 
-    /** Starts collecting the entries after the returned position. */
-    synchronized Position begin() {
+    /** Starts collecting the entries after the returned position. Returns null once closed. */
+synchronized @Nullable Position begin() {
+if (closed) {
+return null;
+}
+collectedSeeds = seeds;
         entries = new ArrayList<>();
         queuedBytes = 0;
         takenBytes = 0;
@@ -97,7 +107,23 @@ final class EntryBuffer implements EntryListener {
         }
     }
 
-    synchronized boolean hasEnded() {
+    synchronized void close() {
+closed = true;
+end("the member is stopping");
+}
+
+/** The number of times that a standby was seeded up to the last collected entry. */
+synchronized long seeds() {
+return collectedSeeds;
+}
+
+/** Ends the current or next {@link #await} at once. */
+synchronized void requestFlush() {
+flushRequested = true;
+notifyAll();
+}
+
+synchronized boolean hasEnded() {
         return endReason != null;
     }
 
@@ -108,6 +134,7 @@ final class EntryBuffer implements EntryListener {
     /** Lets a full buffer discard the entries up to an index, which the previous chain probably has. */
     synchronized void beginReplay(long index) {
         replayIndex = index;
+replaying = true;
     }
 
     /** The latest position at or before the end of the replay, or the start if that is later. */
@@ -124,6 +151,7 @@ final class EntryBuffer implements EntryListener {
             discardReplayed();
         }
         replayIndex = 0;
+replaying = false;
         return start;
     }
 
@@ -144,7 +172,7 @@ final class EntryBuffer implements EntryListener {
     /** Releases the entries taken before, and waits until enough are queued for one write. */
     synchronized void await(long deadlineNanos) throws InterruptedException {
         takenBytes = 0;
-        while (endReason == null && queuedBytes < wakeBytes && deadlineNanos - System.nanoTime() > 0) {
+        while (endReason == null && !flushRequested && queuedBytes < wakeBytes && deadlineNanos - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
         }
     }
@@ -153,6 +181,7 @@ final class EntryBuffer implements EntryListener {
         Taken taken = new Taken(entries, endReason);
         entries = new ArrayList<>();
         takenBytes = queuedBytes;
+flushRequested = false;
         queuedBytes = 0;
         return taken;
     }

@@ -2,9 +2,11 @@ package io.metastore.server.backup.continuous;
 
 import com.google.common.collect.Lists;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -29,8 +31,8 @@ final class History {
 
     private final Catalog catalog;
     private final boolean named;
-    private final List<Timeline> tips;
-    /** The selected timelines, followed by their ancestors. */
+    private final Timeline tip;
+/** The selected timeline, followed by its ancestors. */
     private final List<Part> parts = new ArrayList<>();
 
     History(Catalog catalog, int timeline) throws IOException {
@@ -40,19 +42,31 @@ final class History {
         }
         this.catalog = catalog;
         named = timeline != CURRENT;
-        tips = named ? List.of(catalog.timelines().get(timeline - 1)) : catalog.current();
-        tips.forEach(tip -> parts.add(new Part(tip, Long.MAX_VALUE)));
-        for (int i = 0; i < parts.size(); i++) {
-            Part child = parts.get(i);
-            Timeline parent = catalog.parentOf(child.timeline()).orElse(null);
-            if (parent != null && !tips.contains(parent)) {
-                long fork = child.timeline().origin().orElseThrow().revision();
-                parts.add(new Part(parent, Math.min(child.lastRevision(), fork)));
-            }
-        }
-    }
+        List<Timeline> candidates = named ? List.of(catalog.timelines().get(timeline - 1)) : catalog.current();
+if (candidates.isEmpty()) {
+throw new IOException("no revision is restorable; no chain has an intact increment");
+}
+if (candidates.size() > 1) {
+throw ambiguous(catalog, candidates);
+}
+tip = candidates.get(0);
+long lastRevision = Long.MAX_VALUE;
+for (Timeline each = tip; each != null; each = catalog.parentOf(each).orElse(null)) {
+parts.add(new Part(each, lastRevision));
+lastRevision = Math.min(lastRevision, each.sharedRevision());
+}
+}
 
-    Catalog catalog() {
+Timeline tip() {
+return tip;
+}
+
+/** The corrupt and missing files; for a named timeline, not those of other clusters. */
+List<String> problems() {
+return named ? catalog.problemsOf(parts.stream().map(Part::timeline).toList()) : catalog.problems();
+}
+
+Catalog catalog() {
         return catalog;
     }
 
@@ -69,26 +83,19 @@ final class History {
                 .orElseThrow();
     }
 
-    /** Returns the cluster IDs of the span's writer and, if only one timeline is selected, of that timeline. */
+    /** Returns the cluster IDs of the span's writer and of the selected timeline. */
     Set<Long> clusterIdsWith(Span span) {
         long writer = span.log().clusterId();
-        return Set.copyOf(List.of(writer, tips.size() == 1 ? tips.get(0).clusterId() : writer));
+        return Set.copyOf(List.of(writer, tip.clusterId()));
     }
 
     /** Fails rather than return an earlier state than the last one that was backed up. */
     Target.Point latest() throws IOException {
-        if (tips.size() > 1) {
-            throw ambiguous(
-                    "the latest state",
-                    tips.stream().flatMap(tip -> tip.latest().stream()).toList());
-        }
-        Span span = tips.stream()
-                .flatMap(tip -> tip.latest().stream())
-                .findAny()
+        Span span = tip.latest()
                 .orElseThrow(() ->
                         new IOException("the latest state is not restorable; its timeline has no intact snapshot"));
         long revision = span.last().revision();
-        Timeline tip = tips.get(0);
+        
         if (revision < tip.writtenRevision() || (!named && catalog.hasLostChainAfter(tip.lastMillis()))) {
             throw new IOException("the latest state is not restorable; pass --to-revision=" + revision
                     + " to accept the loss of later writes");
@@ -99,12 +106,12 @@ final class History {
     /**
      * Chooses the span that gets closest to the target.
      *
-     * @throws IOException if no span has the target, or if those that do may hold different histories
+     * @throws IOException if no span has the target
      */
     Target.Point locate(Target target) throws IOException {
         List<Target.Point> points = new ArrayList<>();
         for (Part part : parts) {
-            if (points.isEmpty() || tips.size() > 1) {
+            if (points.isEmpty() ) {
                 points.addAll(pointsIn(part, target));
             }
         }
@@ -115,13 +122,6 @@ final class History {
         points.sort(Comparator.comparingLong(
                         (Target.Point point) -> point.position().index())
                 .thenComparingLong(point -> point.span().last().index()));
-        for (int i = 0; i < points.size() - 1; i++) {
-            if (!leadsToAny(points.get(i), points.subList(i + 1, points.size()))) {
-                throw ambiguous(
-                        target.describe(),
-                        points.stream().map(Target.Point::span).toList());
-            }
-        }
         return points.get(points.size() - 1);
     }
 
@@ -135,32 +135,14 @@ final class History {
         return points;
     }
 
-    private static boolean leadsToAny(Target.Point point, List<Target.Point> later) throws IOException {
-        LogRange log = point.span().log();
-        Position last = point.position();
-        if (last.revision() < point.revision()) {
-            last = log.after(last.index()); // the revision is inside this entry
-        }
-        for (Target.Point other : later) {
-            if (other.span().log().clusterId() == log.clusterId()
-                    && other.span().passesThrough(last)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private AmbiguousException ambiguous(String target, List<Span> spans) {
-        StringBuilder message = new StringBuilder(
-                target + " is in backups that may be of different clusters; pass one of these options or directories:");
-        for (Timeline timeline : catalog.timelines()) {
-            timeline.spans().stream()
-                    .filter(spans::contains)
-                    .forEach(span ->
-                            message.append("\n  --timeline=" + catalog.numberOf(timeline) + "  " + span.directory()
-                                    + "  (up to revision " + span.last().revision() + ")"));
-        }
-        return new AmbiguousException(message.toString());
+    private static AmbiguousException ambiguous(Catalog catalog, List<Timeline> candidates) {
+StringBuilder message = new StringBuilder("the backups may be of different clusters; pass one of these options or directories:");
+for (Timeline timeline : candidates) {
+message.append(String.format(Locale.ROOT, "%n  --timeline=%d  %s  (cluster %x, %s, until %s)", catalog.numberOf(timeline),
+timeline.latest().map(Span::directory).orElse(timeline.chains().get(0).directory()), timeline.clusterId(),
+timeline.latest().map(span -> "up to revision " + span.last().revision()).orElse("no snapshot"), Instant.ofEpochMilli(timeline.lastMillis())));
+}
+return new AmbiguousException(message.toString());
     }
 
     private String otherTimelineHint(Target target) throws IOException {

@@ -9,6 +9,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -28,6 +29,9 @@ final class Increment {
 
     private static final int MAGIC = 0x4d53424b; // MSBK
     private static final int FORMAT = 1;
+/** The same layout, with positions that are not {@linkplain Position#exact exact}. */
+private static final int RECOVERED_FORMAT = 2;
+
     private static final int HEADER_BYTES = 2 * Integer.BYTES;
     private static final int ENTRY_HEADER_BYTES = Position.BYTES + Integer.BYTES;
     private static final int FOOTER_BYTES = 2 * Position.BYTES + 3 * Long.BYTES + 2 * Integer.BYTES;
@@ -53,8 +57,12 @@ final class Increment {
     }
 
     static String name(long sequence) {
-        return String.format(Locale.ROOT, "%016d.inc", sequence);
-    }
+return number(sequence) + ".inc";
+}
+
+static String number(long sequence) {
+return String.format(Locale.ROOT, "%016d", sequence);
+}
 
     Location file() {
         return file;
@@ -160,8 +168,8 @@ final class Increment {
                     throw new IOException("not an increment");
                 }
                 int format = in.readInt();
-                if (format != FORMAT) {
-                    throw new IOException("backup format " + format + "; this release reads format " + FORMAT);
+                if (format != FORMAT && format != RECOVERED_FORMAT) {
+                    throw new IOException("backup format " + format + "; this release reads formats 1 and 2");
                 }
                 ByteStreams.exhaust(ByteStreams.limit(in, bodyBytes - HEADER_BYTES));
                 int bodyCrc = (int) crc.getValue();
@@ -203,24 +211,31 @@ final class Increment {
         private final Increment increment;
         private final Upload out;
         private final ByteBuffer buffer =
-                ByteBuffer.allocate(BUFFER_BYTES).putInt(MAGIC).putInt(FORMAT);
+                ByteBuffer.allocate(BUFFER_BYTES).putInt(MAGIC);
         private final CRC32C crc = new CRC32C();
         private final Position start;
         private Position end;
 
-        Writer(Location file, Position start) throws IOException {
+        Writer(Location file, Position start, boolean exact) throws IOException {
+buffer.putInt(exact ? FORMAT : RECOVERED_FORMAT);
             this.increment = new Increment(file);
             this.out = file.create(EntryBuffer.INCREMENT_BYTES);
             this.start = start;
             this.end = start;
         }
 
-        void append(AppliedEntry entry) throws IOException {
+        void appendAll(List<AppliedEntry> entries) throws IOException {
+for (AppliedEntry entry : entries) {
+append(entry);
+}
+}
+
+void append(AppliedEntry entry) throws IOException {
             if (buffer.remaining() < ENTRY_HEADER_BYTES) {
                 flush();
             }
             ByteBuffer data = entry.data();
-            end = entry.position();
+            end = entry.position().orEntryId(end.entryId());
             end.write(buffer).putInt(data.remaining());
             for (int at = data.position(); at < data.limit(); ) {
                 if (!buffer.hasRemaining()) {

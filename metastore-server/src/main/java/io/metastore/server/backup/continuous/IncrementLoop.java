@@ -1,12 +1,11 @@
 package io.metastore.server.backup.continuous;
 
-import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.Activity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,7 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the buffered log entries to {@link Increment} files, and starts a new {@link Chain} after any entry is lost.
+ * Backs up every applied entry, from the {@link EntryBuffer} or else from the {@link AppliedLog}. It starts a new
+ * {@link Chain} only if neither has the next entry, or if the chain's files are lost.
  */
 final class IncrementLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(IncrementLoop.class);
@@ -28,23 +28,22 @@ final class IncrementLoop implements Runnable {
     private final Duration interval;
     private final long clusterId;
     private final InstantSource clock;
-    private final Position first;
+    private final long firstIndex;
     private final BooleanSupplier awaitsSeed;
     private final boolean startedUnseeded;
+    private final AppliedLog log = new AppliedLog();
+    private final Activity activity = new Activity();
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicLong interruptions = new AtomicLong();
     private volatile @Nullable OpenChain chain;
     private volatile boolean resuming = true;
-    private volatile long restorableNanos = System.nanoTime();
+    private @Nullable Lineage lineage;
 
-    IncrementLoop(
-            MemberDirectory directory,
-            EntryBuffer buffer,
-            SyncMonitor sync,
-            Duration interval,
-            long clusterId,
-            InstantSource clock,
-            BooleanSupplier awaitsSeed) {
+    private interface Attempt<T> {
+        T run() throws IOException;
+    }
+
+    IncrementLoop(MemberDirectory directory, EntryBuffer buffer, SyncMonitor sync, Duration interval, long clusterId, InstantSource clock, BooleanSupplier awaitsSeed) {
         this.awaitsSeed = awaitsSeed;
         this.startedUnseeded = awaitsSeed.getAsBoolean();
         this.directory = directory;
@@ -53,7 +52,8 @@ final class IncrementLoop implements Runnable {
         this.interval = interval;
         this.clusterId = clusterId;
         this.clock = clock;
-        this.first = buffer.begin();
+        this.firstIndex = buffer.lastIndex();
+        buffer.begin();
         // Raft can replay more than the buffer holds before the storage first responds.
         buffer.beginReplay(directory.positionFile().index());
     }
@@ -73,59 +73,88 @@ final class IncrementLoop implements Runnable {
         return interruptions.get();
     }
 
-    Duration age() {
-        return Duration.ofNanos(System.nanoTime() - restorableNanos);
+    AppliedLog log() {
+        return log;
+    }
+
+    Activity activity() {
+        return activity;
+    }
+
+    void requestFlush() {
+        buffer.requestFlush();
     }
 
     /** The loop writes the remaining entries and exits. */
-    synchronized void stop() {
+    void stop() {
+        log.close();
         stopped.countDown();
-        buffer.end("the member is stopping");
-    }
-
-    private synchronized @Nullable Position beginUnlessStopped() {
-        return stopped.getCount() == 0 ? null : buffer.begin();
+        buffer.close();
     }
 
     @Override
     public void run() {
         Backoff backoff = new Backoff();
         try {
-            Resumption resumption = resume();
-            chain = resumption.chain();
+            Position start = resume();
             resuming = false;
-            if (chain == null && stopped.getCount() == 0 && buffer.lastIndex() == first.index()) {
-                // The member stopped before it applied any entry, so there is nothing to back up.
-                return;
-            }
-            if (chain == null && resumption.start().index() > first.index()) {
-                interruptions.incrementAndGet();
-                LOG.warn(
-                        "backup interrupted, the previous chain may hold another history dir={} afterRevision={}",
-                        directory.path(),
-                        first.revision());
-            }
-            Position start = chain == null && startedUnseeded ? beginAfterSeed() : resumption.start();
-            for (; start != null; start = beginUnlessStopped()) {
+            for (; start != null; start = buffer.begin()) {
                 String reason;
                 try {
                     OpenChain resumed = chain;
-                    reason = write(resumed == null ? open(start) : resumed);
-                    if (stopped.getCount() == 0) {
-                        return;
-                    }
+                    reason = write(resumed == null ? open(start) : resumed, start);
                 } catch (IOException | RuntimeException failure) {
                     reason = failure.toString();
-                    buffer.end(reason);
+                    LOG.warn("failed to write the backup dir={} error={}", directory.path(), reason);
+                    if (failure instanceof BrokenChainException.OtherWriter) {
+                        lineage = Lineage.create(clock.millis());
+                    }
+                }
+                buffer.end(reason);
+                if (log.isClosed()) {
+                    return;
                 }
                 chain = null;
-                interruptions.incrementAndGet();
-                LOG.warn("backup interrupted, retrying with a new snapshot dir={} error={}", directory.path(), reason);
+                interrupted(reason);
                 var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
             }
+        } catch (IOException failure) {
+            LOG.warn("stopping before the backup has started dir={} error={}", directory.path(), failure.toString());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private void interrupted(String reason) {
+        interruptions.incrementAndGet();
+        LOG.warn("backup interrupted, retrying with a new snapshot dir={} error={}", directory.path(), reason);
+    }
+
+    /** Reopens the previous chain if possible. Returns the position before the buffered entries, or null to exit. */
+    private @Nullable Position resume() throws IOException, InterruptedException {
+        Resumption previous = retry("read the backup directory", () -> Resumption.find(directory, clusterId)).orElse(null);
+        log.awaitOpen();
+        if (previous != null) {
+            Position reached = previous.await(buffer, sync, stopped);
+            boolean proven = previous.precedes(reached, log, directory.positionFile());
+            lineage = proven ? previous.chain().lineage().inherited() : Lineage.create(reached.millis());
+            if (proven && previous.extensible() && canReach(previous.chain(), previous.chain().start(), reached)) {
+                chain = previous.chain();
+                return buffer.endReplay(true);
+            }
+            if (log.isClosed()) {
+                return null; // the next start can consult the log
+            }
+            interrupted(proven ? "the previous chain is incomplete, and cannot be extended from the Raft log" : "the previous chain may hold another history");
+        } else if (log.isClosed() && buffer.lastIndex() == firstIndex) {
+            return null;
+        }
+        Position start = buffer.endReplay(false);
+        return startedUnseeded ? beginAfterSeed() : start;
+    }
+
+    private boolean canReach(OpenChain open, Position end, Position next) {
+        return end.index() == next.index() || (open.seeds() == buffer.seeds() && log.covers(end, next));
     }
 
     /**
@@ -138,57 +167,61 @@ final class IncrementLoop implements Runnable {
                 return null;
             }
         }
-        return beginUnlessStopped();
-    }
-
-    private Resumption resume() throws InterruptedException {
-        Backoff backoff = new Backoff();
-        while (true) {
-            try {
-                OpenChain previous = Resumption.previousChain(directory, clusterId);
-                return previous == null
-                        ? new Resumption(buffer.endReplay(false), null)
-                        : Resumption.await(previous, directory.positionFile(), buffer, sync, stopped);
-            } catch (IOException | UncheckedIOException failure) {
-                if (!awaitRetry("read the backup directory", failure, backoff)) {
-                    return new Resumption(buffer.endReplay(false), null);
-                }
-            }
-        }
+        return buffer.begin();
     }
 
     private OpenChain open(Position start) throws IOException, InterruptedException {
-        Backoff backoff = new Backoff();
-        while (true) {
-            try {
-                // The lock keeps retention from taking the new chain for an abandoned one.
-                synchronized (directory) {
-                    OpenChain opened = new OpenChain(directory.createChain(clock.instant()), start, null);
-                    chain = opened;
-                    return opened;
-                }
-            } catch (IOException failure) {
-                if (!awaitRetry("create a backup chain", failure, backoff)) {
-                    throw failure;
-                }
+        if (lineage == null) {
+            // A restored member that has seen an election ran without this backup, perhaps alongside its source.
+            long restored = directory.origin().fields().getOrDefault("time", start.millis());
+            lineage = Lineage.create(start.term() > 1 ? restored : start.millis());
+        }
+        Lineage own = lineage;
+        Position identified = start.orEntryId(log.entryIdAt(start.index(), start));
+        return retry("create a backup chain", () -> {
+            // The lock keeps retention from taking the new chain for an abandoned one.
+            synchronized (directory) {
+                OpenChain opened = new OpenChain(directory.createChain(clock.instant()), identified, own, buffer.seeds(), null);
+                chain = opened;
+                return opened;
             }
-        }
-    }
-
-    /** Pauses before the next attempt. Returns false once the buffer has ended, which bounds the retries. */
-    private boolean awaitRetry(String action, Exception failure, Backoff backoff) throws InterruptedException {
-        if (buffer.hasEnded()) {
-            return false;
-        }
-        LOG.warn("failed to {}, retrying dir={} error={}", action, directory.path(), failure.toString());
-        var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
-        return true;
+        });
     }
 
     /** Returns the reason for the end of the chain. */
-    private String write(OpenChain open) throws IOException, InterruptedException {
-        Increment previous = open.resumedAfter();
-        // The first increment is written at once, so that a snapshot is restorable as soon as it exists.
+    private String write(OpenChain open, Position firstStart) throws IOException, InterruptedException {
+        ChainWriter writer = new ChainWriter(directory, open, clusterId);
+        SyncMonitor.Confirmation confirmed = null;
+        Position start = firstStart;
+        while (start != null && canReach(open, writer.end(), start)) {
+            boolean missed = writer.end().index() < start.index();
+            if (missed) {
+                recover(writer, start);
+                confirm(open, confirmed);
+            }
+            String reason = drain(open, writer, missed ? start.millis() : 0);
+            if (!reason.equals(EntryBuffer.OVERFLOW)) {
+                return reason;
+            }
+            confirmed = sync.latest();
+            start = buffer.begin();
+        }
+        return EntryBuffer.OVERFLOW + ", and the Raft log no longer has them";
+    }
+
+    private void recover(ChainWriter writer, Position last) throws IOException, InterruptedException {
+        Position after = writer.end();
+        publish(writer, new ChainWriter.Content(out -> log.copy(after, last, out), last, after.revision() == last.revision(), InSync.NEVER));
+        LOG.info("backed up missed entries from the Raft log afterRevision={} lastRevision={}", after.revision(), last.revision());
+    }
+
+    /**
+     * Writes the buffered entries until the buffer ends, and returns the reason.
+     *
+     * @param timedFrom earlier times are not restorable, because the apply times of some entries are unknown
+     */
+    private String drain(OpenChain open, ChainWriter writer, long timedFrom) throws IOException, InterruptedException {
+        // The first increment is written at once, because a snapshot waits for it.
         long deadline = System.nanoTime();
         while (true) {
             buffer.await(deadline);
@@ -196,87 +229,45 @@ final class IncrementLoop implements Runnable {
             // Read before the entries, so that they include all that it confirms.
             SyncMonitor.Confirmation confirmed = sync.latest();
             EntryBuffer.Taken taken = buffer.take();
+            List<AppliedEntry> entries = taken.entries();
             String endReason = taken.endReason();
-            // After the end of the chain, a confirmation may cover entries that were dropped.
-            previous = publish(open, previous, taken.entries(), endReason == null ? confirmed.period() : InSync.NEVER);
-            directory.positionFile().write(previous.end());
-            taken.entries().clear();
+            // After the end of the buffer, a confirmation may cover entries that were dropped.
+            InSync period = endReason == null ? confirmed.period() : InSync.NEVER;
+            Position end = entries.isEmpty() ? writer.end() : entries.get(entries.size() - 1).position();
+            publish(writer, new ChainWriter.Content(out -> out.appendAll(entries), end, true, new InSync(Math.max(timedFrom, period.from()), period.until())));
+            entries.clear();
             if (endReason != null) {
                 return endReason;
             }
-            if (open.canRestore(previous.end())) {
-                restorableNanos = confirmed.nanos();
-            }
+            confirm(open, confirmed);
         }
     }
 
-    /** Retries until the buffer overflows, the member stops or the chain's files are deleted. */
-    private Increment publish(OpenChain open, @Nullable Increment previous, List<AppliedEntry> entries, InSync inSync)
-            throws IOException, InterruptedException {
-        long next = previous == null ? 1 : previous.sequence() + 1;
-        long sequence = previous != null && entries.isEmpty() && isReplaceable(previous, inSync) ? next - 1 : next;
-        Location file = open.directory().resolve(Increment.name(sequence));
-        boolean isFirst = Objects.equals(previous, open.resumedAfter());
-        boolean attempted = false;
+    private void confirm(OpenChain open, SyncMonitor.@Nullable Confirmation confirmed) {
+        if (confirmed != null && open.isRestorable() && !confirmed.period().equals(InSync.NEVER)) {
+            directory.age().restorableAt(confirmed.nanos());
+        }
+    }
+
+    private void publish(ChainWriter writer, ChainWriter.Content content) throws IOException, InterruptedException {
+        retry("write backup increment", () -> writer.append(content));
+    }
+
+    /** Retries until the member stops or the chain breaks. The buffer bounds the memory meanwhile. */
+    private <T> T retry(String action, Attempt<T> attempt) throws IOException, InterruptedException {
         Backoff backoff = new Backoff();
         while (true) {
             try {
-                // A failed attempt may have created the file.
-                if (!attempted && open.directory().resolve(Increment.name(next)).exists()) {
-                    throw new BrokenChainException(
-                            "another member with the same backup-id writes to " + open.directory());
+                return attempt.run();
+            } catch (BrokenChainException broken) {
+                throw broken;
+            } catch (IOException | UncheckedIOException failure) {
+                if (stopped.getCount() == 0) {
+                    throw new IOException(failure);
                 }
-                requireFiles(open, previous);
-                attempted = true;
-                Increment increment =
-                        writeIncrement(file, previous == null ? open.start() : previous.end(), entries, inSync);
-                if (isFirst || sequence == next) {
-                    Chain.writeHead(increment);
-                }
-                if (isFirst) {
-                    directory.origin().write(open.directory().resolve(Chain.ORIGIN));
-                }
-                return increment;
-            } catch (IOException failure) {
-                if (failure instanceof BrokenChainException
-                        || !awaitRetry("write backup increment", failure, backoff)) {
-                    throw failure;
-                }
+                LOG.warn("failed to {}, retrying dir={} error={}", action, directory.path(), failure.toString());
+                var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
             }
         }
-    }
-
-    private void requireFiles(OpenChain open, @Nullable Increment previous) throws IOException {
-        boolean deleted = previous == null
-                ? open.directory().localPath().isPresent() && directory.isDeleted(open.directory())
-                : directory.isDeleted(previous.file());
-        if (deleted || open.hasLostSnapshot(directory)) {
-            throw new BrokenChainException("files were deleted from " + open.directory());
-        }
-    }
-
-    private Increment writeIncrement(Location file, Position start, List<AppliedEntry> entries, InSync inSync)
-            throws IOException {
-        try (Increment.Writer out = new Increment.Writer(file, start)) {
-            directory.requireSpace(EntryBuffer.INCREMENT_BYTES);
-            for (AppliedEntry entry : entries) {
-                out.append(entry);
-            }
-            return out.publish(clusterId, inSync);
-        }
-    }
-
-    /** No retry can extend the chain. */
-    private static final class BrokenChainException extends IOException {
-        private static final long serialVersionUID = 1;
-
-        BrokenChainException(String message) {
-            super(message);
-        }
-    }
-
-    /** An idle member rewrites one empty increment instead of adding files. */
-    private static boolean isReplaceable(Increment previous, InSync next) throws IOException {
-        return previous.start().equals(previous.end()) && previous.inSync().from() == next.from();
     }
 }

@@ -41,14 +41,14 @@ record LogRange(List<Increment> increments, long clusterId, Position start, Posi
         return lastWhile(position -> position.index() <= index);
     }
 
-    /** The position that follows the index, or the end. */
+    /** The first exact position that follows the index, or the end. */
     Position after(long index) throws IOException {
         int count = countWhile(position -> position.index() <= index);
         Position[] found = {end};
         if (count < increments.size()) {
             increments.get(count).verify().forEach(entry -> {
                 found[0] = entry.position();
-                return found[0].index() <= index;
+                return found[0].index() <= index || !found[0].exact();
             });
         }
         return found[0];

@@ -44,6 +44,8 @@ final class MemberDirectory {
     private final SpaceGuard memberDisks;
     private final PositionFile positionFile;
     private final Location originFile;
+private final BackupAge age;
+private final Overwrites overwrites = new Overwrites();
 
     /** Does not access the storage. */
     MemberDirectory(BackupStorage storage, String memberName, Path memberData, SpaceGuard memberDisks)
@@ -53,7 +55,8 @@ final class MemberDirectory {
         this.path = root.resolve(memberName.replaceAll("[^\\w.-]", "_") + "-" + id(memberData));
         this.memberDisks = memberDisks;
         this.positionFile = new PositionFile(memberData);
-        this.originFile = Origin.fileIn(memberData);
+        this.age = new BackupAge(memberData);
+this.originFile = Origin.fileIn(memberData);
     }
 
     private static String id(Path memberData) throws IOException {
@@ -74,7 +77,15 @@ final class MemberDirectory {
         return positionFile;
     }
 
-    Marker origin() {
+    BackupAge age() {
+return age;
+}
+
+Overwrites overwrites() {
+return overwrites;
+}
+
+Marker origin() {
         Marker none = new Marker(Map.of());
         try {
             return Marker.read(originFile).orElse(none);
@@ -89,8 +100,8 @@ final class MemberDirectory {
     }
 
     void markLatest(Location chain) throws IOException {
-        new Marker(Map.of("time", CHAIN_TIME.parse(chain.name(), Instant::from).toEpochMilli()))
-                .write(path.resolve(LATEST_CHAIN));
+        long millis = CHAIN_TIME.parse(chain.name(), Instant::from).toEpochMilli();
+overwrites.write(path.resolve(LATEST_CHAIN), chain.name(), new Marker(Map.of("time", millis)));
     }
 
     /** Never creates the parent of the backup directory, whose absence suggests an unmounted volume. */
@@ -132,6 +143,15 @@ final class MemberDirectory {
     }
 
     List<Location> chains() throws IOException {
+return chainsIn(path);
+}
+
+/** The directories of the other members, of any cluster, that share the backup directory. */
+List<Location> neighbors() throws IOException {
+return root.list().directories().stream().filter(other -> !other.equals(path) && other.name().matches(".*-[0-9a-f]{16}")).toList();
+}
+
+static List<Location> chainsIn(Location path) throws IOException {
         return path.localPath().map(Files::isDirectory).orElse(true)
                 ? path.list().directories().stream()
                         .filter(chain -> CHAIN_NAME.matcher(chain.name()).matches())

@@ -12,31 +12,36 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records the last backed-up log position in the data directory, so that it is rolled back together with the state. It
- * needs no fsync: a stale, torn or missing file matches no chain, which costs at most a snapshot.
+ * needs no fsync: a stale, torn or missing file matches no chain, and the Raft log normally gives the same proof.
  */
 final class PositionFile {
     private static final Logger LOG = LoggerFactory.getLogger(PositionFile.class);
 
-    private final Path memberData;
+    
     private final Path file;
 
     PositionFile(Path memberData) {
-        this.memberData = memberData;
+        
         this.file = memberData.resolve("backup-position");
     }
 
     void write(Position position) {
         try {
-            if (Files.notExists(file)) {
-                Files.createFile(file, OwnerOnly.file(memberData));
-            }
-            Files.write(file, bytes(position), StandardOpenOption.WRITE);
+            overwrite(file, bytes(position));
         } catch (IOException failure) {
             LOG.warn("failed to record the backup position path={} error={}", file, failure.toString());
         }
     }
 
-    /** The recorded index, or 0. */
+    /** Writes in place, which needs no free space and never leaves the file empty. */
+static void overwrite(Path file, byte[] content) throws IOException {
+if (Files.notExists(file)) {
+Files.createFile(file, OwnerOnly.file(file.resolveSibling(".")));
+}
+Files.write(file, content, StandardOpenOption.WRITE);
+}
+
+/** The recorded index, or 0. */
     long index() {
         try {
             byte[] bytes = Files.readAllBytes(file);

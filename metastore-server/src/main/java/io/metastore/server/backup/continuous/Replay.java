@@ -15,6 +15,7 @@ import io.metastore.server.config.Version;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.Restore;
 import io.metastore.storage.bolt.BoltFile;
+import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.HistoryWalk;
 import io.metastore.storage.state.Command;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds past states by applying the log entries of a {@link Span} to one of its snapshots. Each instance runs once.
@@ -43,6 +45,7 @@ final class Replay implements AutoCloseable {
     private Position position;
     private Runnable afterCommit = () -> {};
     private long visitedRevision;
+private @Nullable EngineSnapshot atTarget;
 
     interface ChangeVisitor {
         /** For a deletion, the change has only the key. */
@@ -108,54 +111,58 @@ final class Replay implements AutoCloseable {
 
     /** Returns the state at the point, which the caller closes. */
     Backup backupAt(Target.Point point) throws IOException {
-        Position last = point.position();
-        applyUpTo(last.index());
-        List<Command> commands = point.splitsEntry() ? readNextEntry() : List.of();
-        // The entry ends after the target revision, so its last command is never needed.
-        for (Command command : commands.subList(0, Math.max(0, commands.size() - 1))) {
-            Backup before = state.store().currentRevision() == point.revision() ? backup(last) : null;
-            var unused = state.apply(command, position.index(), position.term());
-            commit();
-            if (before != null) {
-                if (state.store().currentRevision() > point.revision()) {
-                    return before;
-                }
-                before.close();
-            }
-        }
-        requireRevision(point.revision());
-        return backup(last);
-    }
-
-    private Backup backup(Position at) {
-        state.store().compactor().erased(state.store().compactedRevision()).join();
-        return Backup.of(
-                engine.snapshot(),
-                false,
-                at.index(),
-                at.term(),
-                Version.storage(state.members().clusterVersion()));
-    }
-
-    /** Advances the position, and returns that entry as commands of at most one revision each. */
-    private List<Command> readNextEntry() throws IOException {
+    applyUpTo(point.position().index());
+    if (point.splitsEntry()) {
         long index = position.index();
-        List<Command> commands = new ArrayList<>();
         for (Increment increment : span.log().between(index, index + 1)) {
-            increment.verify().forEach(entry -> {
-                if (entry.position().index() <= index) {
-                    return true;
-                }
-                position = entry.position();
-                commands(entry).stream().flatMap(Replay::singleRevisions).forEach(commands::add);
-                return false;
-            });
+            increment.verify().forEach(entry -> entry.position().index() <= index || approach(point.revision(), entry));
         }
-        return commands;
     }
+    if (atTarget == null) {
+        requireRevision(point.revision());
+    }
+    EngineSnapshot result = atTarget == null ? snapshot() : atTarget;
+    atTarget = null;
+    return Backup.of(result, false, position.index(), position.term(), Version.storage(state.members().clusterVersion()), span.lineage().id());
+}
+
+/**
+     * Applies an entry one revision at a time. If that passes the target revision, {@link #atTarget} holds the state before.
+     * Returns whether the next entry is needed too.
+     */
+private boolean approach(long revision, AppliedEntry entry) {
+    Position after = entry.position();
+    List<Command> commands = commands(entry).stream().flatMap(command -> split(command, revision)).toList();
+    // An exact entry ends after the target revision, so its last command is never needed.
+    for (Command command : commands.subList(0, Math.max(0, commands.size() - (after.exact() ? 1 : 0)))) {
+        atTarget = state.store().currentRevision() == revision ? snapshot() : null;
+        var unused = state.apply(command, after.index(), after.term());
+        commit();
+        if (state.store().currentRevision() > revision) {
+            return false;
+        }
+        releaseTarget();
+    }
+    if (!after.exact()) {
+        position = after;
+    }
+    return !after.exact();
+}
+
+private EngineSnapshot snapshot() {
+    state.store().compactor().erased(state.store().compactedRevision()).join();
+    return engine.snapshot();
+}
+
+private void releaseTarget() {
+    if (atTarget != null) {
+        atTarget.close();
+        atTarget = null;
+    }
+}
 
     private void applyUpTo(long lastIndex) throws IOException {
-        requireRevision(position.revision());
+        checkPosition();
         List<Increment> increments = span.log().between(position.index(), lastIndex);
         try (ReadAhead reads = new ReadAhead(increments, "replaying", progress)) {
             for (int i = 0; i < increments.size(); i++) {
@@ -188,7 +195,7 @@ final class Replay implements AutoCloseable {
             var unused = state.apply(command, position.index(), position.term());
         }
         commit();
-        requireRevision(position.revision());
+        checkPosition();
     }
 
     /** An entry can take several commits, so the scratch state's applied index only counts them. */
@@ -201,8 +208,8 @@ final class Replay implements AutoCloseable {
         return (command instanceof Command.Asked asked ? asked.command() : command) instanceof Command.Compact;
     }
 
-    private static Stream<Command> singleRevisions(Command command) {
-        if (command instanceof Command.Standby standby && standby.step().hasRecords()) {
+    private static Stream<Command> split(Command command, long target) {
+if (command instanceof Command.Standby standby && standby.step().getRecords().getRecordsList().stream().anyMatch(each -> each.getRevision() > target)) {
             return singleRevisions(standby.step());
         }
         return command instanceof Command.RevokeExpired expired
@@ -212,7 +219,7 @@ final class Replay implements AutoCloseable {
 
     /**
      * Splits a standby command into one command per revision. They take the sequence numbers of later commands, which
-     * is safe because the replay stops after a split entry.
+     * is safe because the replay stops inside a split command.
      */
     private static Stream<Command> singleRevisions(StandbyStep step) {
         Map<Long, List<SourceRecord>> revisions = step.getRecords().getRecordsList().stream()
@@ -231,7 +238,13 @@ final class Replay implements AutoCloseable {
         return entry.data().hasRemaining() ? CommandCodec.decode(entry.data()).commands() : List.of();
     }
 
-    private void requireRevision(long expected) throws IOException {
+    private void checkPosition() throws IOException {
+if (position.exact()) {
+requireRevision(position.revision());
+}
+}
+
+private void requireRevision(long expected) throws IOException {
         long found = state.store().currentRevision();
         if (found != expected) {
             throw new IOException("replaying " + span.directory() + " gives revision " + found + " instead of "
@@ -242,6 +255,7 @@ final class Replay implements AutoCloseable {
     @Override
     public void close() {
         progress.end();
-        state.close();
+        releaseTarget();
+state.close();
     }
 }

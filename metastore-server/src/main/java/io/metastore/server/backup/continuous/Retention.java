@@ -5,9 +5,11 @@ import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.StoreUnavailableException;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,27 +18,51 @@ import org.slf4j.LoggerFactory;
 final class Retention {
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
-    private Retention() {}
+    private final Consumer<Timeline> beforeDeleting;
+    /** Saves a download for each attempt while the storage refuses deletes. */
+    private @Nullable Location verifiedBase;
+
+    /** Older files were kept, because those that replace them are corrupt. */
+    static final class CorruptException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        CorruptException(Location snapshot, IOException cause) {
+            super("keeping older backups, because " + snapshot + " or an increment after it is corrupt: " + cause, cause);
+        }
+    }
+
+    Retention(Consumer<Timeline> beforeDeleting) {
+        this.beforeDeleting = beforeDeleting;
+    }
 
     /**
-     * Keeps the newest intact snapshot from before the cutoff, and everything after it.
+     * Keeps the newest intact snapshot from before the cutoff, and everything after it. Restorable chains of another
+     * timeline stay, because they may be the last copy of that history.
      *
      * @param open the chain that is being written, if any
      */
-    static void apply(List<Location> directories, @Nullable Location open, long cutoffMillis) throws IOException {
-        List<Chain> chains = new ArrayList<>();
-        for (Location directory : directories) {
-            if (directory.equals(open) || removeLeftovers(directory)) {
-                chains.add(Chain.read(directory));
+    void apply(List<Chain> all, @Nullable Timeline own, @Nullable Location open, long cutoffMillis) throws IOException {
+        List<Chain> chains = all.stream().filter(chain -> own != null && own.chains().contains(chain)).toList();
+        try {
+            if (own != null) {
+                deleteExpired(chains, own, open, cutoffMillis);
+            }
+        } finally {
+            for (Chain chain : all) {
+                if (!chain.directory().equals(open) && (chains.contains(chain) || chain.writtenMillis() <= cutoffMillis)) {
+                    removeLeftovers(chain, cutoffMillis);
+                }
             }
         }
+    }
+
+    private void deleteExpired(List<Chain> chains, Timeline own, @Nullable Location open, long cutoffMillis) throws IOException {
         for (int i = chains.size() - 1; i >= 0; i--) {
-            List<Chain> older = chains.subList(0, i).stream()
-                    .filter(chain -> !chain.directory().equals(open))
-                    .toList();
+            List<Chain> older = chains.subList(0, i).stream().filter(chain -> !chain.directory().equals(open)).toList();
             for (Span span : Lists.reverse(chains.get(i).spans())) {
                 for (FullSnapshot base : Lists.reverse(span.snapshots())) {
-                    if (base.millis() <= cutoffMillis && deleteBefore(base, span, older)) {
+                    if (base.millis() <= cutoffMillis) {
+                        deleteBefore(base, span, older, own);
                         return;
                     }
                 }
@@ -44,31 +70,37 @@ final class Retention {
         }
     }
 
-    /** Deletes partial files, and the whole chain if it never got a snapshot. Returns whether it remains. */
-    private static boolean removeLeftovers(Location chain) throws IOException {
-        List<Location> files = chain.list().files();
-        if (files.stream().allMatch(file -> FullSnapshot.of(file).isEmpty())) {
-            deleteChain(chain);
-            return false;
+    /** Deletes partial files, and the whole chain if it never got a snapshot. */
+    private static void removeLeftovers(Chain chain, long cutoffMillis) throws IOException {
+        try {
+            if (chain.hasSnapshot() || !chain.corruptFiles().isEmpty()) {
+                chain.directory().deleteIncomplete();
+            } else {
+                deleteChain(chain.directory());
+            }
+        } catch (NoSuchFileException expired) {
+            // The chain was just deleted.
+        } catch (IOException failure) {
+            // A bucket may lock its objects for the retention period.
+            if (!StoreUnavailableException.isRefusal(failure) || chain.writtenMillis() <= cutoffMillis) {
+                throw failure;
+            }
         }
-        chain.deleteIncomplete();
-        return true;
     }
 
-    /** Deletes the files in an order that keeps a partly deleted chain from looking corrupt. */
+    /** Deletes the files in an order that keeps a partly deleted chain from looking corrupt or foreign. */
     private static void deleteChain(Location chain) throws IOException {
         chain.deleteIncomplete();
-        chain.resolve(Chain.ORIGIN).delete();
         for (Location file : chain.list().files().stream()
-                .sorted(Comparator.comparing(Increment::matches))
+                .sorted(Comparator.comparing((Location each) -> FullSnapshot.of(each).isEmpty()).thenComparing(each -> !each.name().equals(Chain.ORIGIN)))
                 .toList()) {
             file.delete();
         }
+        Overwrites.versionOf(chain.parent().resolve(MemberDirectory.LATEST_CHAIN), chain.name()).delete();
         chain.delete();
     }
 
-    /** Returns false, and deletes nothing, if the files that replace the older ones are corrupt. */
-    private static boolean deleteBefore(FullSnapshot base, Span span, List<Chain> older) throws IOException {
+    private void deleteBefore(FullSnapshot base, Span span, List<Chain> older, Timeline own) throws IOException {
         List<Increment> kept = span.log().from(base.index());
         List<Location> obsolete = new ArrayList<>();
         List<Location> replaced = new ArrayList<>();
@@ -91,11 +123,18 @@ final class Retention {
                         && file.name().compareTo(kept.get(0).file().name()) < 0)
                 .forEach(obsolete::add);
 
-        if (obsolete.isEmpty() && replaced.isEmpty()) {
-            return true;
-        }
-        try {
-            base.verify(Progress.none());
+        List<Location> heads = Overwrites.versions(Chain.HEAD, files);
+String keptHead = Overwrites.versionOf(span.directory().resolve(Chain.HEAD), Increment.number(kept.get(0).sequence())).name();
+heads.stream().limit(Math.max(0, heads.size() - 1)).filter(head -> head.name().compareTo(keptHead) < 0).forEach(obsolete::add);
+
+if (obsolete.isEmpty() && replaced.isEmpty()) {
+return;
+}
+try {
+if (!base.file().equals(verifiedBase)) {
+base.verify(Progress.none());
+verifiedBase = base.file();
+}
             for (Increment increment : kept) {
                 if (increment.start().index() > replacedIndex) {
                     break;
@@ -104,12 +143,9 @@ final class Retention {
             }
         } catch (IOException corrupt) {
             StoreUnavailableException.propagate(corrupt);
-            LOG.warn(
-                    "keeping older backups, because a newer one is corrupt snapshot={} error={}",
-                    base.file(),
-                    corrupt.toString());
-            return false;
-        }
+            throw new CorruptException(base.file(), corrupt);
+}
+beforeDeleting.accept(own);
         for (Location chain : replaced) {
             deleteChain(chain);
         }
@@ -117,6 +153,5 @@ final class Retention {
             file.delete();
         }
         LOG.info("deleted old backups oldestSnapshot={}", base.file());
-        return true;
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.server.backup.continuous;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.Upload;
 import io.metastore.server.config.Version;
@@ -9,7 +10,6 @@ import io.metastore.storage.backup.Backup;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 
@@ -22,8 +22,7 @@ final class SnapshotCopy implements AutoCloseable {
 
     private final Backup backup;
     private final ReentrantLock lock = new ReentrantLock();
-    private boolean closed;
-    private volatile long readNanos = System.nanoTime();
+    private volatile boolean closed;
 
     SnapshotCopy(StateMachine state) {
         this(state.backup(Version.storage(state.members().clusterVersion())));
@@ -60,30 +59,40 @@ final class SnapshotCopy implements AutoCloseable {
     private int read(byte[] chunk) throws IOException {
         lock.lock();
         try {
-            if (closed) {
-                throw new IOException("the snapshot was canceled because the directory is too slow");
-            }
+            requireOpen();
             int length = backup.read(chunk);
             backup.pause();
-            readNanos = System.nanoTime();
+            Activity.report();
             return length;
         } finally {
             lock.unlock();
         }
     }
 
-    /** An open copy keeps deleted data on the member's disk. Does not wait for a read in flight. */
-    void closeIfStalled(Duration limit) {
-        if (System.nanoTime() - readNanos >= limit.toNanos() && lock.tryLock()) {
-            try {
-                close();
-            } finally {
-                lock.unlock();
-            }
-        }
-    }
+    boolean isClosed() {
+return closed;
+}
 
-    @Override
+void requireOpen() throws IOException {
+if (closed) {
+throw new IOException("the snapshot was canceled because the storage made no progress");
+}
+}
+
+/** An open copy keeps deleted data on the member's disk. Returns false if it is closed already, or being read. */
+boolean tryClose() {
+if (closed || !lock.tryLock()) {
+return false;
+}
+try {
+close();
+return true;
+} finally {
+lock.unlock();
+}
+}
+
+@Override
     public void close() {
         lock.lock();
         try {

@@ -2,7 +2,9 @@ package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.StoreUnavailableException;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
@@ -11,17 +13,19 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a full snapshot for each new {@link Chain} and at an interval, and deletes files past the retention period.
+ * Writes a full snapshot for each new {@link Chain} and at an interval, and runs the {@link Upkeep}.
  */
 final class SnapshotLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotLoop.class);
     private static final long POLL_MILLIS = 100;
-    private static final long RETENTION_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final Duration STALL = Duration.ofMinutes(1);
+private static final int MAX_STALL_DOUBLINGS = 5;
 
     private final BackupConfig config;
     private final MemberDirectory directory;
@@ -30,7 +34,11 @@ final class SnapshotLoop implements Runnable {
     private final InstantSource clock;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Backoff backoff = new Backoff();
-    private volatile @Nullable SnapshotCopy copy;
+    private final Activity activity = new Activity();
+private final AtomicInteger stalls = new AtomicInteger();
+private final Upkeep upkeep;
+private volatile @Nullable SnapshotCopy copy;
+private volatile boolean failing;
 
     SnapshotLoop(
             BackupConfig config,
@@ -43,6 +51,7 @@ final class SnapshotLoop implements Runnable {
         this.state = state;
         this.increments = increments;
         this.clock = clock;
+this.upkeep = new Upkeep(config, directory, increments::chain, clock);
         // Taken before Raft replays its log, so that a new chain includes the replayed entries.
         this.copy = new SnapshotCopy(state);
     }
@@ -51,50 +60,67 @@ final class SnapshotLoop implements Runnable {
         stopped.countDown();
     }
 
-    void releaseIfStalled(Duration limit) {
-        SnapshotCopy open = copy;
-        if (open != null) {
-            open.closeIfStalled(limit);
-        }
-    }
+    Activity activity() {
+return activity;
+}
 
-    @Override
-    public void run() {
-        Location served = null;
-        long snapshotDue = System.nanoTime();
-        long retentionDue = snapshotDue;
-        boolean stopping = false;
-        while (!stopping) {
-            stopping = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
-            OpenChain chain = increments.chain();
-            long now = System.nanoTime();
-            // A chain can start in the middle of a batch, which the snapshot must include.
-            if (chain != null
-                    && state.appliedIndex() >= chain.start().index()
-                    && (!chain.directory().equals(served) || now - snapshotDue >= 0)) {
-                boolean resumed =
-                        chain.resumedAfter() != null && !chain.directory().equals(served);
+Upkeep upkeep() {
+return upkeep;
+}
+
+boolean isFailing() {
+return failing;
+}
+
+/** A long fsync shows no progress, so each cancellation doubles the timeout. */
+void releaseIfStalled() {
+if (activity.isIdleFor(STALL.multipliedBy(1L << Math.min(MAX_STALL_DOUBLINGS, stalls.get()))) && release()) {
+stalls.incrementAndGet();
+failing = true;
+}
+}
+
+boolean release() {
+SnapshotCopy open = copy;
+return open != null && open.tryClose();
+}
+
+@Override
+public void run() {
+    Location served = null;
+    long snapshotDue = System.nanoTime();
+    boolean stopping = false;
+    while (!stopping) {
+        stopping = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
+        OpenChain chain = increments.chain();
+        // A chain can start in the middle of a batch, which the snapshot must include.
+        if (chain != null && chain.writtenIndex() >= 0 && state.appliedIndex() >= chain.start().index()) {
+            boolean first = !chain.directory().equals(served);
+            boolean resumed = first && chain.resumedAfter() != null;
+            if (first || System.nanoTime() - snapshotDue >= 0 || !(failing || chain.isRestorable())) {
                 served = chain.directory();
+                state.setBackupLineage(chain.lineage().id());
                 long pause = resumed && !stopping ? reuseSnapshot(chain) : 0;
                 if (resumed && stopped.getCount() == 0) {
                     return;
                 }
+                failing = pause <= 0 && !snapshot(chain);
                 if (pause <= 0) {
-                    pause = snapshot(chain) ? config.snapshotInterval().toNanos() : backoff.nextNanos();
+                    pause = failing ? backoff.nextNanos() : config.snapshotInterval().toNanos();
                 }
                 snapshotDue = System.nanoTime() + pause;
-                retentionDue = now;
-            }
-            if (stopped.getCount() > 0 && !increments.isResuming() && now - retentionDue >= 0) {
-                prune();
-                retentionDue = System.nanoTime() + RETENTION_NANOS;
+                upkeep.runSoon();
             }
         }
+        if (stopped.getCount() > 0 && !increments.isResuming()) {
+            upkeep.runIfDue();
+        }
     }
+}
 
-    /** Verifies a resumed chain from its latest snapshot on. Returns the nanoseconds until the next one is due. */
+/** Verifies a resumed chain from its latest snapshot on. Returns the nanoseconds until the next one is due. */
     private long reuseSnapshot(OpenChain chain) {
-        releaseIfStalled(Duration.ZERO);
+        release();
         copy = null;
         try {
             Span span = Chain.read(chain.directory()).spans().stream()
@@ -116,14 +142,19 @@ final class SnapshotLoop implements Runnable {
                     .minusMillis(Math.max(0, clock.millis() - base.millis()))
                     .toNanos();
         } catch (IOException | RuntimeException failure) {
-            LOG.warn("resumed backup needs a new snapshot dir={} error={}", chain.directory(), failure.toString());
+            if (!(failure instanceof StoreUnavailableException)) {
+upkeep.suspectCorruption();
+}
+LOG.warn("resumed backup needs a new snapshot dir={} error={}", chain.directory(), failure.toString());
             return 0;
         }
     }
 
     private boolean snapshot(OpenChain chain) {
         try (SnapshotCopy source = copyFor(chain)) {
-            copy = source;
+            activity.reset();
+copy = source;
+awaitIncrements(chain, source);
             directory.requireSpace(source.totalBytes());
             Location file = chain.directory().resolve(FullSnapshot.name(source.index(), clock.millis()));
             source.write(file, bytes -> {});
@@ -142,7 +173,7 @@ final class SnapshotLoop implements Runnable {
     private SnapshotCopy copyFor(OpenChain chain) {
         SnapshotCopy initial = copy;
         if (initial != null) {
-            if (initial.index() == chain.start().index()) {
+            if (initial.index() == chain.start().index() && !initial.isClosed()) {
                 return initial;
             }
             initial.close();
@@ -150,20 +181,20 @@ final class SnapshotLoop implements Runnable {
         return new SnapshotCopy(state);
     }
 
-    private void prune() {
-        try {
-            List<Location> chains;
-            OpenChain open;
-            synchronized (directory) {
-                chains = directory.chains();
-                open = increments.chain();
-            }
-            Retention.apply(
-                    chains,
-                    open == null ? null : open.directory(),
-                    clock.millis() - config.retention().toMillis());
-        } catch (IOException | RuntimeException failure) {
-            LOG.warn("failed to delete old backups dir={} error={}", directory.path(), failure.toString());
-        }
-    }
+    /** A snapshot after the last increment is not restorable, and would keep a restarted member from resuming the chain. */
+private void awaitIncrements(OpenChain chain, SnapshotCopy source) throws IOException {
+if (chain.writtenIndex() < source.index()) {
+increments.requestFlush();
+}
+while (chain.writtenIndex() < source.index()) {
+source.requireOpen();
+if (!chain.equals(increments.chain()) || stopped.getCount() == 0) {
+throw new IOException("the chain ended before the snapshot");
+}
+if (!increments.activity().isIdleFor(Duration.ofSeconds(1))) {
+activity.reset();
+}
+var unused = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
+}
+}
 }

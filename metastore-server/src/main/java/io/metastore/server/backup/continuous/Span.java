@@ -13,13 +13,13 @@ import java.util.Optional;
  * @param first the position of the first snapshot
  * @param times the first and last restorable time
  */
-record Span(Location directory, List<FullSnapshot> snapshots, LogRange log, Position first, InSync times) {
+record Span(Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log, Position first, InSync times) {
 
-    static Span of(Location directory, List<FullSnapshot> snapshots, LogRange log) throws IOException {
+    static Span of(Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log) throws IOException {
         Position first = log.atIndex(snapshots.get(0).index());
         long from =
                 Math.max(first.millis(), periodFrom(log, first, first.millis()).from());
-        return new Span(directory, snapshots, log, first, new InSync(from, log.confirmedUntil()));
+        return new Span(directory, lineage, snapshots, log, first, new InSync(from, log.confirmedUntil()));
     }
 
     Position last() {
@@ -59,9 +59,5 @@ record Span(Location directory, List<FullSnapshot> snapshots, LogRange log, Posi
                 .orElseThrow();
     }
 
-    /** Whether this span passes through a position of another span, and so shares the history up to it. */
-    boolean passesThrough(Position position) throws IOException {
-        return log.start().index() <= position.index()
-                && log.atIndex(position.index()).agreesWith(position);
-    }
+    
 }

@@ -1,5 +1,7 @@
 package io.metastore.server.backup.continuous;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import io.metastore.server.backup.Origin;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.StoreUnavailableException;
@@ -7,11 +9,12 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +22,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The backup {@link Chain}s of all members that applied one Raft log. A restore or a rolled-back data directory starts
  * a new timeline. Cluster IDs and indexes repeat after either, so chains are matched by the random IDs of their
- * entries.
+ * entries and by their recorded {@link Lineage}. Chains without such evidence stay in separate timelines.
  */
 final class Timeline {
     private static final long MAX_CLOCK_SKEW_MILLIS = 60_000;
 
     private final List<Chain> chains = new ArrayList<>();
     private Optional<Origin> origin;
+private boolean forksAtOrigin = true;
 
     /** The revisions between two restorable ones. */
     record Gap(long before, long after) {
@@ -49,14 +53,23 @@ final class Timeline {
      * Returns the timelines, oldest first.
      *
      * @param chains sorted by member and then by age
+     * @param links the names of the members' {@linkplain Lineage#linkTo link} files
      */
-    static List<Timeline> group(List<Chain> chains) throws IOException {
+    static List<Timeline> group(List<Chain> chains, Set<String> links) throws IOException {
         List<Timeline> parts = groupWithinMembers(chains);
         parts.sort(
                 Comparator.comparingLong(part -> part.origin.map(Origin::millis).orElse(part.firstMillis())));
-        List<Timeline> timelines = new ArrayList<>();
+        // A later part can connect two earlier ones.
+for (int before = 0; before != parts.size(); parts = merge(parts, links)) {
+before = parts.size();
+}
+return parts;
+}
+
+private static List<Timeline> merge(List<Timeline> parts, Set<String> links) throws IOException {
+List<Timeline> timelines = new ArrayList<>();
         for (Timeline part : parts) {
-            Timeline same = part.findIn(timelines);
+            Timeline same = part.findIn(timelines, links);
             if (same == null) {
                 timelines.add(part);
             } else {
@@ -68,56 +81,91 @@ final class Timeline {
 
     private static List<Timeline> groupWithinMembers(List<Chain> chains) throws IOException {
         List<Timeline> parts = new ArrayList<>();
-        for (Chain chain : chains) {
-            if (chain.ranges().isEmpty()) {
-                continue;
-            }
-            Timeline next = new Timeline(chain);
-            Timeline previous = parts.isEmpty() ? null : parts.get(parts.size() - 1);
-            if (previous != null
-                    && previous.chains
-                            .get(0)
-                            .directory()
-                            .parent()
-                            .equals(chain.directory().parent())) {
-                if (previous.match(next, 0) != Match.DIFFERENT) {
-                    previous.add(next);
-                    continue;
-                }
-                Position rollback = chain.ranges().get(0).start();
-                next.origin = Optional.of(
-                        new Origin(rollback.index(), rollback.term(), rollback.revision(), rollback.millis()));
-            }
-            parts.add(next);
-        }
-        return parts;
-    }
-
-    private void add(Timeline part) {
-        chains.addAll(part.chains);
-        origin = origin.or(() -> part.origin);
-    }
-
-    private @Nullable Timeline findIn(List<Timeline> earlier) throws IOException {
-        Timeline possible = null;
-        for (Timeline other : earlier) {
-            Match match = match(other, MAX_CLOCK_SKEW_MILLIS);
-            if (match == Match.SAME) {
-                return other;
-            }
-            // A member that joined a restored cluster has no origin.
-            if (match == Match.POSSIBLE && origin.map(other::beganWith).orElse(true)) {
-                possible = other;
+        Map<Location, List<Chain>> members = chains.stream().filter(chain -> !chain.ranges().isEmpty())
+        .collect(Collectors.groupingBy(chain -> chain.directory().parent(), LinkedHashMap::new, Collectors.toList()));
+    for (List<Chain> ofMember : members.values()) {
+        List<Timeline> own = new ArrayList<>();
+        for (Chain chain : ofMember) {
+            // Otherwise the chain was only partly created or deleted.
+            if (chain.hasSnapshot() || chain.lineage().recorded() || chain.equals(Iterables.getLast(ofMember))) {
+                addToMember(chain, own);
             }
         }
-        return possible;
+        parts.addAll(own);
     }
+    return parts;
+}
 
-    private boolean beganWith(Origin restore) {
-        return origin.isPresent() && origin.get().revision() == restore.revision() && restore.millis() <= lastMillis();
+private static void addToMember(Chain chain, List<Timeline> parts) throws IOException {
+    Timeline next = new Timeline(chain);
+    for (Timeline part : Lists.reverse(parts)) {
+        boolean inherited = part.hasLineage(chain.lineage().id());
+        Match match = part.match(next, inherited ? MAX_CLOCK_SKEW_MILLIS : 0);
+        // Earlier releases recorded only that both chains come from one data directory.
+        boolean follows = inherited || (!chain.lineage().recorded() && part.equals(Iterables.getLast(parts)));
+        if (match == Match.SAME || (follows && match == Match.POSSIBLE)) {
+            part.add(next);
+            return;
+        }
     }
+    if (!parts.isEmpty()) {
+        next.rolledBackFrom(Iterables.getLast(parts));
+    }
+    parts.add(next);
+}
 
-    private Match match(Timeline other, long skewMillis) throws IOException {
+private void rolledBackFrom(Timeline previous) throws IOException {
+    Position start = ranges().get(0).start();
+    long parent = Iterables.getLast(previous.chains).lineage().id();
+    origin = Optional.of(new Origin(start.index(), start.term(), start.revision(), start.millis(), parent));
+    Position shared = previous.atIndex(start.index());
+    forksAtOrigin = shared != null && shared.term() == start.term() && shared.agreesWith(start);
+}
+
+private void add(Timeline part) {
+    chains.addAll(part.chains);
+    if (origin.isEmpty()) {
+        origin = part.origin;
+        forksAtOrigin = part.forksAtOrigin;
+    }
+}
+
+private @Nullable Timeline findIn(List<Timeline> earlier, Set<String> links) throws IOException {
+    Timeline possible = null;
+    for (Timeline other : earlier) {
+        Match match = match(other, MAX_CLOCK_SKEW_MILLIS);
+        if (match == Match.SAME) {
+            return other;
+        }
+        if (match == Match.POSSIBLE && (isLinkedTo(other, links) || isStartOf(other) || other.isStartOf(this))) {
+            possible = other;
+        }
+    }
+    return possible;
+}
+
+private boolean isLinkedTo(Timeline other, Set<String> links) {
+    return chains.stream().map(Chain::lineage).anyMatch(ours -> other.hasLineage(ours.id())
+            || other.chains.stream().anyMatch(theirs -> links.contains(ours.linkTo(theirs.lineage()))));
+}
+
+/** Whether this member has backed up only the empty or restored state with which the other timeline began. */
+private boolean isStartOf(Timeline other) {
+    Function<Origin, List<Long>> source = each -> List.of(each.parent(), each.index(), each.term(), each.revision());
+    return end().entryId() == 0
+            && (end().index() == 0 || (origin.isPresent() && end().term() == 1))
+            && origin.map(source).equals(other.origin.map(source));
+}
+
+boolean hasLineage(long id) {
+    return chains.stream().anyMatch(chain -> chain.lineage().id() == id);
+}
+
+boolean sharesEntryWith(Chain chain) throws IOException {
+    return !chain.ranges().isEmpty() && match(new Timeline(chain), 0) == Match.SAME;
+}
+
+private Match match(Timeline other, long skewMillis) throws IOException {
         if (clusterId() != other.clusterId()) {
             return Match.DIFFERENT;
         }
@@ -177,33 +225,25 @@ final class Timeline {
         return null;
     }
 
-    /** Returns the timeline that this one was restored from; empty if none has that point, or if several differ there. */
-    Optional<Timeline> parentAmong(List<Timeline> earlier) throws IOException {
-        if (origin.isEmpty()) {
-            return Optional.empty();
-        }
-        Origin fork = origin.get();
-        Map<Long, Timeline> byEntryId = new HashMap<>();
-        for (Timeline other : earlier) {
-            Position at = other.atIndex(fork.index());
-            if (at != null && at.term() == fork.term() && at.revision() <= fork.revision()) {
-                // The revision can be inside the next entry.
-                Position next = at.revision() == fork.revision() ? at : other.atIndex(fork.index() + 1);
-                if (next != null && fork.revision() <= next.revision()) {
-                    byEntryId.put(next.entryId(), other);
-                }
-            }
-        }
-        return byEntryId.size() == 1 ? byEntryId.values().stream().findAny() : Optional.empty();
-    }
+    /** Returns the timeline that the restore or rollback names as its source. */
+Optional<Timeline> parentAmong(List<Timeline> earlier) {
+return origin.flatMap(fork -> Lists.reverse(earlier).stream().filter(other -> other.hasLineage(fork.parent())).findFirst());
+}
 
-    /**
-     * Whether this timeline began with a restore after the other one ended. A cluster that started empty replaces
-     * nothing, and neither does a copy that ran alongside the original.
-     */
-    boolean replaces(Timeline other) {
-        return origin.isPresent() && other.lastMillis() < firstMillis();
-    }
+/** The last revision that this timeline is known to share with its parent, or 0. */
+long sharedRevision() {
+return forksAtOrigin ? origin.map(Origin::revision).orElse(0L) : 0;
+}
+
+/** False for a copy that ran alongside the other timeline, even if retention has deleted that period. */
+boolean beganAfter(Timeline other) {
+long began = chains.stream().mapToLong(chain -> chain.lineage().beganMillis()).filter(millis -> millis > 0).reduce(firstMillis(), Math::min);
+return other.lastMillis() < began;
+}
+
+List<Chain> chains() {
+return chains;
+}
 
     Optional<Origin> origin() {
         return origin;

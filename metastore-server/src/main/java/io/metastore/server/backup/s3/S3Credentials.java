@@ -43,23 +43,23 @@ final class S3Credentials {
     }
 
     AwsCredentialsProvider provider() {
-        List<AwsCredentialsProvider> chain = new ArrayList<>(List.of(ofEnvironment()));
+        List<AwsCredentialsProvider> chain = new ArrayList<>(List.of(lazy("environment", S3Credentials::ofEnvironment)));
         Optional<String> token = settings.get("aws.webIdentityTokenFile", "AWS_WEB_IDENTITY_TOKEN_FILE");
         Optional<String> role = settings.get("aws.roleArn", "AWS_ROLE_ARN");
         if (token.isPresent() && role.isPresent()) {
             String session =
                     settings.get("aws.roleSessionName", "AWS_ROLE_SESSION_NAME").orElse(SESSION);
-            chain.add(lazy(() -> roles().withToken(role.get(), session, Path.of(token.get()))));
+            chain.add(lazy("web identity", () -> roles().withToken(role.get(), session, Path.of(token.get()))));
         }
-        chain.add(lazy(() -> ofProfile(settings.profileName(), new HashSet<>())));
-        chain.add(lazy(() -> ofSource("EcsContainer")));
-        chain.add(lazy(() -> ofSource("Ec2InstanceMetadata")));
+        chain.add(lazy("profile", () -> ofProfile(settings.profileName(), new HashSet<>())));
+        chain.add(lazy("container", () -> ofSource("EcsContainer")));
+        chain.add(lazy("instance", () -> ofSource("Ec2InstanceMetadata")));
         return AwsCredentialsProviderChain.builder().credentialsProviders(chain).build();
     }
 
     /** A source that is configured wrongly must not fail the sources before it. */
-    private static AwsCredentialsProvider lazy(Supplier<AwsCredentialsProvider> factory) {
-        Supplier<AwsCredentialsProvider> provider = Suppliers.memoize(factory::get);
+    private static AwsCredentialsProvider lazy(String name, Supplier<AwsCredentialsProvider> factory) {
+        Supplier<AwsCredentialsProvider> provider = Suppliers.memoize(() -> DefaultProfileFiles.build(factory));
         return new AwsCredentialsProvider() {
             @Override
             public AwsCredentials resolveCredentials() {
@@ -68,7 +68,7 @@ final class S3Credentials {
 
             @Override
             public String toString() {
-                return "next source"; // the chain's error message names each provider
+                return name; // the chain's error message names each provider
             }
         };
     }

@@ -1,33 +1,33 @@
 package io.metastore.server.backup.s3;
 
+import com.google.protobuf.ByteString;
+import io.metastore.internal.tls.TextFiles;
 import io.metastore.server.config.S3Config;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
-import software.amazon.awssdk.profiles.ProfileFileLocation;
 
 /** The flags, AWS variables and file contents that configure a client. Two instances are equal unless a file changed. */
 record S3Settings(
-        S3Config config, Map<String, String> environment, String credentialsText, String configText, String caText) {
+        S3Config config, Map<String, String> environment, String credentialsText, String configText, ByteString caBytes) {
 
     static S3Settings read(S3Config config, Map<String, String> environment) throws IOException {
         String caFile = caFile(config, environment);
         return new S3Settings(
                 config,
                 environment,
-                readIfPresent(ProfileFileLocation.credentialsFilePath()),
-                readIfPresent(ProfileFileLocation.configurationFilePath()),
-                caFile.isEmpty() ? "" : readText(Path.of(caFile)));
+                readIfPresent(DefaultProfileFiles.credentials()),
+                readIfPresent(DefaultProfileFiles.config()),
+                caFile.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(Files.readAllBytes(Path.of(caFile))));
     }
 
     /** As in the SDK, an unreadable file counts as absent: the home directory may belong to another user. */
@@ -35,16 +35,12 @@ record S3Settings(
         return Files.isRegularFile(file) && Files.isReadable(file) ? readText(file) : "";
     }
 
-    /** Drops carriage returns and byte order marks, also those between concatenated files. */
     static String readText(Path file) throws IOException {
-        byte[] bytes = Files.readAllBytes(file);
-        char mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-        if (mark == 0x3082) { // a DER certificate
-            return "-----BEGIN CERTIFICATE-----\n" + Base64.getMimeEncoder().encodeToString(bytes)
-                    + "\n-----END CERTIFICATE-----\n";
-        }
-        return new String(bytes, mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-                .replaceAll("[\\x{FEFF}\\r]", "");
+try {
+return TextFiles.decode(Files.readAllBytes(file));
+} catch (CharacterCodingException notUnicode) {
+return Files.readString(file, StandardCharsets.ISO_8859_1); // such as a name in a comment
+}
     }
 
     /** Empty for the JVM's default trust. */

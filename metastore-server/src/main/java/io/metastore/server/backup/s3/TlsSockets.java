@@ -1,14 +1,12 @@
 package io.metastore.server.backup.s3;
 
-import java.io.ByteArrayInputStream;
+import io.metastore.internal.tls.Pem;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
@@ -22,7 +20,7 @@ final class TlsSockets extends SSLSocketFactory {
 
     TlsSockets(S3Settings settings) throws IOException {
         try {
-            factory = (settings.caFile().isEmpty() ? SSLContext.getDefault() : trusting(settings.caText()))
+            factory = (settings.caFile().isEmpty() ? SSLContext.getDefault() : trusting(settings.caBytes().toByteArray()))
                     .getSocketFactory();
         } catch (GeneralSecurityException unusable) {
             throw new IOException(
@@ -30,16 +28,13 @@ final class TlsSockets extends SSLSocketFactory {
         }
     }
 
-    private static SSLContext trusting(String pem) throws GeneralSecurityException, IOException {
+    private static SSLContext trusting(byte[] pem) throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
-        for (Certificate certificate : CertificateFactory.getInstance("X.509")
-                .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)))) {
+        for (Certificate certificate : Pem.certificates(pem)) {
             store.setCertificateEntry("ca" + store.size(), certificate);
         }
-        if (store.size() == 0) {
-            throw new GeneralSecurityException("it has no certificate");
-        }
+        
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(store);
         SSLContext context = SSLContext.getInstance("TLS");

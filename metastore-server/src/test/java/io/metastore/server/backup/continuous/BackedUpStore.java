@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.raft.CommittedEntry;
 import io.metastore.server.backup.Origin;
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.data.SpaceGuard;
+import io.metastore.server.metrics.Metrics;
 import io.metastore.server.process.Eventually;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.KvEngine;
@@ -25,10 +27,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -40,11 +46,14 @@ final class BackedUpStore implements AutoCloseable {
             new AtomicLong(Instant.parse("2026-01-01T00:00:00Z").toEpochMilli());
     final KvEngine engine;
     final StateMachine state;
-    final MemberDirectory directory;
-    private final BackupConfig config;
+    MemberDirectory directory;
+BackupConfig config;
     final Path data;
     private final List<Thread> threads = new ArrayList<>();
-    ContinuousBackup backup;
+    /** The Raft log. */
+final Map<Long, CommittedEntry> log = new ConcurrentHashMap<>();
+
+ContinuousBackup backup;
     private long sequence;
 
     /** @param history stores with the same value apply the same entries */
@@ -93,6 +102,7 @@ final class BackedUpStore implements AutoCloseable {
                 factory,
                 () -> Instant.ofEpochMilli(millis.get()),
                 () -> false);
+backup.readLogFrom(index -> Optional.ofNullable(log.get(index)));
     }
 
     /** Stops the backup. Unlike a member, waits for the backup threads without a timeout. */
@@ -157,7 +167,8 @@ final class BackedUpStore implements AutoCloseable {
             assertThat(state.apply(command, index, 1)).isInstanceOf(Outcome.Applied.class);
         }
         ByteBuffer entry = ByteBuffer.wrap(CommandCodec.encode(1, sequence++, List.of(commands)));
-        if (backup != null) {
+        log.put(index, new CommittedEntry(index, 1, entry, null));
+if (backup != null) {
             backup.listener().applied(index, 1, entry);
         }
         state.commit(index, 1);
@@ -181,7 +192,22 @@ final class BackedUpStore implements AutoCloseable {
         }
     }
 
-    Path chain() throws IOException {
+    /** Applies the retention twice, because a run that finds corruption deletes nothing. */
+void prune(long cutoffMillis) throws IOException {
+Upkeep upkeep = new Upkeep(config, directory, () -> null, InstantSource.system());
+upkeep.run(cutoffMillis);
+upkeep.run(cutoffMillis);
+}
+
+/** Reads a gauge once the member has checked its files. */
+double gauge(String name) {
+Metrics metrics = new Metrics();
+backup.bindTo(metrics);
+Eventually.await(BOUND, () -> "a restorable backup", () -> metrics.gaugeValue("metastore_backup_restorable") == 1);
+return metrics.gaugeValue("metastore_backup_" + name);
+}
+
+Path chain() throws IOException {
         List<Location> chains = directory.chains();
         return path(chains.get(chains.size() - 1));
     }

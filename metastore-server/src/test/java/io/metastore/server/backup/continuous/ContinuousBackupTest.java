@@ -14,6 +14,7 @@ import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.Marker;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.process.Eventually;
@@ -38,6 +39,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -186,10 +188,12 @@ class ContinuousBackupTest {
         flip(store.snapshot(), 9000);
         store.putEach("c");
 
-        Retention.apply(store.directory.chains(), Location.of(store.chain()), second - 1);
+        store.stopBackup();
+store.prune(second - 1);
         assertThat(restored(1)).contains("0 keys");
 
-        Retention.apply(store.directory.chains(), Location.of(store.chain()), Long.MAX_VALUE);
+        store.stopBackup();
+store.prune(Long.MAX_VALUE);
         assertThatThrownBy(() -> restored(1)).hasMessageEndingWith("first restorable revision is 2");
         assertThat(restored(4)).contains("3 keys");
     }
@@ -205,12 +209,12 @@ class ContinuousBackupTest {
         Path snapshot = path(store.span().snapshots().get(0).file());
 
         flip(snapshot, 9000);
-        Retention.apply(store.directory.chains(), null, Long.MAX_VALUE);
+        store.prune(Long.MAX_VALUE);
         assertThat(partial).doesNotExist();
         assertThat(restored(2)).contains("1 keys");
 
         flip(snapshot, 9000);
-        Retention.apply(store.directory.chains(), null, Long.MAX_VALUE);
+        store.prune(Long.MAX_VALUE);
         assertThat(old).doesNotExist();
         assertThat(restored(3)).contains("2 keys");
     }
@@ -316,7 +320,8 @@ class ContinuousBackupTest {
     void truncatedPositionFileCostsOnlyASnapshot() throws IOException {
         store.putEach("a");
         store.stopBackup();
-        Files.write(store.data.resolve("backup-position"), new byte[3]);
+        store.log.clear();
+Files.write(store.data.resolve("backup-position"), new byte[3]);
         store.startBackup();
         store.putEach("b");
 
@@ -372,11 +377,12 @@ class ContinuousBackupTest {
                 () -> "a second snapshot",
                 () -> snapshots().size() == 2);
         store.putEach("c");
-        assertThat(restored(4)).contains("3 keys");
-    }
+assertThat(restored(4)).contains("3 keys");
+assertThat(store.gauge("gaps")).isEqualTo(fault.equals("age") ? 0 : 1);
+}
 
-    @Test
-    void leavesAChainThatAnotherWriterExtends() throws IOException {
+@Test
+void leavesAChainThatAnotherWriterExtends() throws IOException {
         store.putEach("a");
         Path last = store.incrementOf(2);
         Path foreign =
@@ -393,8 +399,10 @@ class ContinuousBackupTest {
         Path old = store.chain();
         store.stopBackup();
         store.apply(put("b", 0), put("c", 0), put("d", 0));
-        store.startBackup();
-        store.awaitBackup();
+store.log.clear();
+store.startBackup();
+store.awaitBackup();
+assertThat(store.gauge("gaps")).isOne();
         store.stopBackup();
 
         Run verify = run("verify");
@@ -405,7 +413,146 @@ class ContinuousBackupTest {
         assertThat(run("verify").exitCode()).isZero();
     }
 
-    @Test
+    @ParameterizedTest
+@CsvSource({"restart", "overflow"})
+void recoversMissedEntriesFromTheRaftLog(String cause) throws IOException {
+    store.putEach("a");
+    if (cause.equals("restart")) {
+        store.stopBackup();
+        store.apply(put("a", 0), put("b", 0));
+    } else {
+        unmountAndWrite();
+    }
+    store.apply(put("k".repeat(1 << 20), 0)); // fills the buffer
+    store.apply(grant(1));
+    store.apply(put("c", 1), put("d", 0));
+    long missedTime = store.millis.get();
+    store.apply(grant(2));
+    store.apply(new Command.RevokeExpired(List.of(1L, 2L), 1));
+    store.apply(put("e", 0));
+    store.apply(grant(3));
+    if (cause.equals("restart")) {
+        store.startBackup();
+    } else {
+        Files.move(scratch.resolve("unmounted"), scratch.resolve("volume"));
+    }
+    store.awaitBackup();
+    store.putEach("f");
+
+    assertThat(snapshots()).hasSize(1);
+    assertThat(store.gauge("gaps")).isZero();
+    assertThat(run("verify").exitCode()).isZero();
+    assertThat(restored(5)).contains("revision 5, 3 keys, leases [1]");
+    assertThat(restored(6)).contains("revision 6, 4 keys, leases [1]");
+    assertThat(restored(7)).contains("revision 7, 5 keys, leases [1, 2]");
+    assertThat(restored(8)).contains("revision 8, 4 keys, leases []");
+    assertThat(restored(9)).contains("revision 9, 5 keys, leases [3]");
+    assertThat(restored(10)).contains("revision 10, 6 keys");
+    assertThat(run("deletes").output()).containsPattern("\n8 +\\S+ +1 +c");
+    assertThatThrownBy(() -> restored(new Target.AtTime(missedTime))).hasMessageContaining("not restorable");
+}
+
+@Test
+void gapThatAPeerCoversIsNotCounted() throws IOException {
+    try (BackedUpStore peer = new BackedUpStore(root, scratch, 1)) {
+        peer.putEach("a", "b", "c", "d");
+    }
+    store.putEach("a");
+    store.stopBackup();
+    Stream.of("b", "c", "d").forEach(key -> store.apply(put(key, 0)));
+    store.log.remove(2L);
+    store.startBackup();
+    store.awaitBackup();
+
+    assertThat(store.directory.chains()).hasSize(2);
+    assertThat(store.gauge("gaps")).isZero();
+}
+
+@Test
+void ageSurvivesARestart() throws IOException {
+    new BackupAge(scratch).restorableAt(System.nanoTime() - Duration.ofHours(2).toNanos());
+    assertThat(new BackupAge(scratch).get()).isGreaterThan(Duration.ofHours(1));
+}
+
+@Test
+void rollbackThatRanWithoutBackupNeitherExtendsNorPrunesTheOldHistory() throws IOException {
+    Path copy = store.copyData(scratch.resolve("copy"));
+    store.putEach("a", "b");
+    store = store.restartWithoutBackup(2, copy);
+    Stream.of("x", "x", "x", "x").forEach(key -> store.apply(put(key, 0)));
+    store.startBackup();
+    store.awaitBackup();
+    store.stopBackup();
+    store.prune(Long.MAX_VALUE);
+
+    assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 1 keys");
+    assertThatThrownBy(() -> restored(3)).hasMessageContaining("--timeline=1");
+    assertThat(restored(Optional.empty(), 1)).contains("revision 3, 2 keys");
+}
+
+@ParameterizedTest
+@CsvSource({"true", "false"})
+void everyCommandAsksBesideAnotherClusterWithTheSameIdAndPositions(boolean restored) throws IOException {
+    store.putEach("a", "b");
+    store.stopBackup();
+    try (BackedUpStore other = new BackedUpStore(restored ? scratch.resolve("elsewhere") : root, scratch, new MemoryEngine())) {
+        other.millis.set(store.millis.get());
+        Stream.of("x", "x", "x").limit(restored ? 2 : 3).forEach(key -> other.apply(put(key, 0)));
+        other.startBackup();
+        other.awaitBackup();
+        if (restored) {
+            try (BackedUpStore successor = store.successor(3, other.snapshot())) {
+                successor.putEach("y");
+            }
+        }
+    }
+
+    for (Run run : List.of(run("verify"), run("deletes"), run("export", "--output=" + scratch.resolve("out")), run("restore", "--to-revision=2", "--data-dir=" + scratch.resolve("out")))) {
+        assertThat(run.exitCode()).isEqualTo(1);
+        assertThat(run.output()).contains("--timeline=1", "--timeline=2");
+    }
+    flip(store.incrementOf(2), 60);
+    assertThat(run("verify", "--timeline=1").exitCode()).isOne();
+    assertThat(run("verify", "--timeline=2").exitCode()).isZero();
+}
+
+@Test
+void asksAfterARestoreThatAnEarlierReleaseRecorded() throws IOException {
+    store.putEach("a", "b");
+    continueFrom(2, 2);
+    store.putEach("x");
+    new Marker(Map.of("index", 1L, "term", 1L, "revision", 2L, "time", store.millis.get())).write(Location.of(store.chain().resolve(Chain.ORIGIN)));
+
+    assertThatThrownBy(() -> restored(3)).hasMessageContainingAll("--timeline=1", "--timeline=2");
+    assertThat(restored(Optional.empty(), 2)).contains("revision 3, 2 keys");
+}
+
+@Test
+void copyThatRanAlongsideNeverReplacesItsSource() throws IOException {
+    store.putEach("a");
+    try (BackedUpStore copy = store.successor(2, store.snapshot())) {
+        copy.putEach("x");
+        store.millis.set(copy.millis.get());
+        store.awaitBackup();
+        copy.putEach("y", "z", "z");
+        copy.snapshot();
+        copy.stopBackup();
+        copy.prune(Long.MAX_VALUE);
+    }
+    assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT)).hasMessageContaining("different clusters");
+}
+
+@Test
+void ignoresABackupNestedInTheDirectory() throws IOException {
+    store.putEach("a");
+    try (BackedUpStore nested = new BackedUpStore(root.resolve("events"), scratch, 2)) {
+        nested.putEach("x", "y");
+    }
+    assertThat(run("verify").exitCode()).isZero();
+    assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 2, 1 keys");
+}
+
+@Test
     void followsTheCurrentTimelineThroughTwoRestores() throws IOException {
         store.putEach("a", "b", "c", "d", "e", "f");
         long abandonedTime = store.millis.get() - 1000;
@@ -469,7 +616,8 @@ class ContinuousBackupTest {
         }
         store.putEach("a", "b", "c", "d");
         store.snapshot();
-        Retention.apply(store.directory.chains(), Location.of(store.chain()), Long.MAX_VALUE);
+        store.stopBackup();
+store.prune(Long.MAX_VALUE);
 
         assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 4 keys");
     }
@@ -516,7 +664,10 @@ class ContinuousBackupTest {
 
     private void continueFrom(long revision, long history) throws IOException {
         store.close();
-        restored(revision);
+Path shared = root;
+root = path(store.directory.path());
+restored(revision);
+root = shared;
         store = store.successor(history, scratch.resolve("export.db"));
     }
 
@@ -571,7 +722,7 @@ class ContinuousBackupTest {
         Path directory = Files.createDirectory(scratch.resolve("stalled"));
         try (SnapshotCopy copy = new SnapshotCopy(store.state)) {
             assertThatThrownBy(() -> copy.write(
-                            Location.of(directory.resolve("a.db")), bytes -> copy.closeIfStalled(Duration.ZERO)))
+                            Location.of(directory.resolve("a.db")), bytes -> copy.tryClose()))
                     .hasMessageContaining("canceled");
             Eventually.await(BackedUpStore.BOUND, () -> "no open backup", () -> store.state.openBackups() == 0);
         }

@@ -1,0 +1,112 @@
+package io.metastore.server.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.s3.FakeS3;
+import io.metastore.server.backup.s3.IsolatedSdk;
+import io.metastore.server.backup.store.BackupStorage;
+import io.metastore.server.config.BackupConfig;
+import io.metastore.server.data.SpaceGuard;
+import io.metastore.server.process.Eventually;
+import io.metastore.storage.engine.MemoryEngine;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A backup to a bucket whose policy refuses some requests. */
+@Timeout(120)
+class RestrictedBucketTest {
+    @TempDir
+    Path scratch;
+
+    private IsolatedSdk sdk;
+    private FakeS3 s3;
+    private BackedUpStore store;
+
+    @BeforeEach
+    void create() throws IOException {
+        sdk = new IsolatedSdk(scratch);
+        s3 = new FakeS3(null);
+        store = new BackedUpStore(scratch, scratch, new MemoryEngine());
+    }
+
+    @AfterEach
+    void stop() {
+        store.close();
+        s3.close();
+        sdk.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"refuses overwrites", "requires If-None-Match", "loses responses"})
+    void continuesOneChainInAWriteOnceBucket(String policy) throws IOException {
+        s3.refusesOverwrites = true;
+        s3.rule = (exchange, key) -> {
+            boolean put = exchange.getRequestMethod().equals("PUT");
+            if (put && policy.equals("loses responses") && key.endsWith("2.inc") && !s3.objects.containsKey(key)) {
+                s3.objects.put(key, exchange.getRequestBody().readAllBytes());
+                return 500;
+            }
+            return put && policy.endsWith("Match") && !exchange.getRequestHeaders().containsKey("If-None-Match") ? 403 : 0;
+        };
+        for (String key : List.of("first-key", "last-key")) {
+            start();
+            store.awaitBackup();
+            store.putEach(key);
+            store.awaitBackup();
+            store.stopBackup();
+        }
+        assertThat(s3.objects.keySet()).filteredOn(key -> key.endsWith(".db")).hasSize(1);
+        assertThat(latestRevision()).isEqualTo(3);
+
+        String tail = s3.objects.keySet().stream().filter(key -> new String(s3.objects.get(key), StandardCharsets.ISO_8859_1).contains("last-key")).findFirst().orElseThrow();
+        s3.objects.tailMap(tail).keySet().removeIf(key -> key.endsWith(".inc"));
+        assertThatThrownBy(this::latestRevision).hasMessageContaining("accept the loss");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PUT,snapshot_failing", "DELETE,prune_failing"})
+    void reportsARefusedOperationUntilItSucceeds(String method, String gauge) throws IOException {
+        s3.refusesOverwrites = true;
+        store.config = new BackupConfig(scratch, Duration.ofMillis(50), Duration.ofMillis(100), Duration.ofMillis(100));
+        start();
+        store.putEach("a");
+        s3.rule = (exchange, key) -> exchange.getRequestMethod().equals(method) && key.endsWith(".db") ? 403 : 0;
+        awaitGauge(gauge, 1);
+        store.putEach("b");
+        s3.rule = (exchange, key) -> 0;
+        awaitGauge(gauge, 0);
+    }
+
+    private void awaitGauge(String name, int value) {
+        Eventually.await(BackedUpStore.BOUND, () -> name + " " + value, () -> {
+            store.millis.addAndGet(1000);
+            return store.gauge(name) == value;
+        });
+    }
+
+    private void start() throws IOException {
+        store.directory = new MemberDirectory(s3.open(BackedUpStore.BOUND, Map.of()), "m", store.data, SpaceGuard.of());
+        store.startBackup();
+    }
+
+    private long latestRevision() throws IOException {
+        try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
+            Catalog catalog = Catalog.read(List.of(storage.root()), true, Progress.none());
+            long revision = new History(catalog, History.CURRENT).latest().revision();
+            assertThat(catalog.problems()).isEmpty();
+            return revision;
+        }
+    }
+}

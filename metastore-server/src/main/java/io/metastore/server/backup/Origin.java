@@ -30,8 +30,12 @@ public record Origin(long index, long term, long revision, long millis, long par
     /** Returns empty for the marker of a member that was not restored. */
     public static Optional<Origin> of(Marker marker) throws IOException {
         return marker.fields().containsKey("revision")
-                ? Optional.of(
-                        new Origin(marker.get("index"), marker.get("term"), marker.get("revision"), marker.get("time"), marker.fields().getOrDefault("parent", 0L)))
+                ? Optional.of(new Origin(
+                        marker.get("index"),
+                        marker.get("term"),
+                        marker.get("revision"),
+                        marker.get("time"),
+                        marker.fields().getOrDefault("parent", 0L)))
                 : Optional.empty();
     }
 
@@ -39,8 +43,8 @@ public record Origin(long index, long term, long revision, long millis, long par
         Scan scan = new Scan();
         snapshot.walk(scan);
         // etcd keeps the bucket of a snapshot that it restored, but then it no longer describes the state.
-long parent = scan.lineageIndex == scan.index ? scan.lineage : 0;
-return new Origin(scan.index, scan.term, scan.revision, millis, parent);
+        long parent = scan.lineageIndex == scan.index ? scan.lineage : 0;
+        return new Origin(scan.index, scan.term, scan.revision, millis, parent);
     }
 
     public Marker toMarker() {
@@ -52,8 +56,8 @@ return new Origin(scan.index, scan.term, scan.revision, millis, parent);
         private long index;
         private long term;
         private long revision = 1;
-private long lineageIndex;
-private long lineage;
+        private long lineageIndex;
+        private long lineage;
 
         @Override
         public void bucket(byte[] name) {
@@ -65,9 +69,9 @@ private long lineage;
             if (bucket.equals("key")) {
                 revision = Math.max(revision, number(key));
             } else if (bucket.equals(Backup.LINEAGE_BUCKET)) {
-lineageIndex = number(key);
-lineage = number(value);
-} else if (bucket.equals("meta")) {
+                lineageIndex = number(key);
+                lineage = number(value);
+            } else if (bucket.equals("meta")) {
                 switch (new String(key, StandardCharsets.UTF_8)) {
                     case "consistent_index" -> index = number(value);
                     case "term" -> term = number(value);

@@ -306,7 +306,7 @@ final class MemberStarter {
         LOG.debug("raft log opened");
         if (backup != null) {
             backup.readLogFrom(raft::readEntry);
-threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));
+            threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));
         }
 
         Proposer proposer = startProposer(

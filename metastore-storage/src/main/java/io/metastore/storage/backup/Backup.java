@@ -30,9 +30,9 @@ import java.util.function.Supplier;
  */
 public final class Backup implements AutoCloseable {
     /** The bucket that maps the applied index to the lineage, both as 8 bytes. etcd ignores it. */
-public static final String LINEAGE_BUCKET = "metastore_lineage";
+    public static final String LINEAGE_BUCKET = "metastore_lineage";
 
-private static final byte[] NOTHING = {};
+    private static final byte[] NOTHING = {};
 
     private final EngineSnapshot state;
     private final BoltStream file;
@@ -54,22 +54,23 @@ private static final byte[] NOTHING = {};
      * @param storageVersion the etcd storage schema version to declare in the file
      */
     public static Backup of(EngineSnapshot state, boolean measured, long index, long term, String storageVersion) {
-return of(state, measured, index, term, storageVersion, 0);
-}
+        return of(state, measured, index, term, storageVersion, 0);
+    }
 
-/**
+    /**
      * Lays out a file that names its source.
      * @param lineage the ID of the history in a continuous backup that the state belongs to; 0 for none
      */
-public static Backup of(EngineSnapshot state, boolean measured, long index, long term, String storageVersion, long lineage) {
-try {
-List<BoltBucket> buckets = buckets(state, measured, index, term, storageVersion);
-if (lineage != 0) {
-SortedMap<byte[], byte[]> source = TableEntries.newTable();
-source.put(EtcdSchema.number(index), EtcdSchema.number(lineage));
-buckets.add(table(LINEAGE_BUCKET, source));
-}
-return new Backup(state, BoltStream.open(buckets), index);
+    public static Backup of(
+            EngineSnapshot state, boolean measured, long index, long term, String storageVersion, long lineage) {
+        try {
+            List<BoltBucket> buckets = buckets(state, measured, index, term, storageVersion);
+            if (lineage != 0) {
+                SortedMap<byte[], byte[]> source = TableEntries.newTable();
+                source.put(EtcdSchema.number(index), EtcdSchema.number(lineage));
+                buckets.add(table(LINEAGE_BUCKET, source));
+            }
+            return new Backup(state, BoltStream.open(buckets), index);
         } catch (RuntimeException failure) {
             state.close();
             throw failure;

@@ -58,7 +58,7 @@ public final class StateMachine implements AutoCloseable {
      */
     private volatile boolean measureBackupSize;
 
-private volatile long backupLineage;
+    private volatile long backupLineage;
 
     private volatile StateObserver observer = StateObserver.NONE;
 
@@ -368,11 +368,11 @@ private volatile long backupLineage;
     }
 
     /** Sets the {@linkplain Backup#LINEAGE_BUCKET lineage} that later backups record. It is not replicated state. */
-public void setBackupLineage(long lineage) {
-backupLineage = lineage;
-}
+    public void setBackupLineage(long lineage) {
+        backupLineage = lineage;
+    }
 
-/**
+    /**
      * The number of open backups.
      */
     public int openBackups() {

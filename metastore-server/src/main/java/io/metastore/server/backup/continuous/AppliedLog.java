@@ -58,7 +58,9 @@ final class AppliedLog {
 
     /** During a snapshot install, the log can still hold uncommitted entries of another term. */
     private boolean has(Position applied) {
-        return read(applied.index()).filter(entry -> entry.term() == applied.term()).isPresent();
+        return read(applied.index())
+                .filter(entry -> entry.term() == applied.term())
+                .isPresent();
     }
 
     boolean covers(Position after, Position last) {
@@ -68,9 +70,18 @@ final class AppliedLog {
     /** The log has neither revisions nor times, so all entries carry those of the last one. */
     void copy(Position after, Position last, Increment.Writer out) throws IOException {
         for (long index = after.index() + 1; index <= last.index(); index++) {
-            CommittedEntry entry = read(index).orElseThrow(() -> new BrokenChainException("the Raft log was truncated before it was backed up"));
+            CommittedEntry entry = read(index)
+                    .orElseThrow(() -> new BrokenChainException("the Raft log was truncated before it was backed up"));
             boolean exact = index == last.index() || after.revision() == last.revision();
-            out.append(new AppliedEntry(new Position(index, entry.term(), last.revision(), Position.entryIdOf(entry.data()), last.millis(), exact), entry.data()));
+            out.append(new AppliedEntry(
+                    new Position(
+                            index,
+                            entry.term(),
+                            last.revision(),
+                            Position.entryIdOf(entry.data()),
+                            last.millis(),
+                            exact),
+                    entry.data()));
         }
     }
 }

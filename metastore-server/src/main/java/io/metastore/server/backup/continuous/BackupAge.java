@@ -21,7 +21,7 @@ final class BackupAge {
         byte[] stored = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
         long millis = stored.length == Long.BYTES ? Longs.fromByteArray(stored) : 0;
         if (millis > 0) {
-            nanos -= TimeUnit.MILLISECONDS.toNanos(Math.max(0, System.currentTimeMillis() - millis));
+            nanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(Math.max(0, System.currentTimeMillis() - millis));
         } else {
             restorableAt(nanos);
         }

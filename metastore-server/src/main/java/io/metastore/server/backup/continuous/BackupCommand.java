@@ -97,7 +97,7 @@ public final class BackupCommand {
 
     private void list(boolean verify) throws IOException {
         int timeline = reader().timeline();
-Catalog catalog = Catalog.read(directories, verify, progress);
+        Catalog catalog = Catalog.read(directories, verify, progress);
         CatalogReport report = new CatalogReport(catalog, out);
         report.printSpans();
         catalog.problems().forEach(this::warn);
@@ -156,7 +156,7 @@ Catalog catalog = Catalog.read(directories, verify, progress);
         CommandClient client = new ConnectionOptions(options, System.getenv()).connect();
         try (client) {
             Undo undo = new Undo(client, options.matchedOptionValue("--apply", false), out, progress, this::warn);
-            try (UndoPlan plan = reader().read(planner::plan)) {
+            try (UndoPlan plan = reader().read(history -> planner.plan(history, undo.historyCheck()))) {
                 undo.run(plan, options.matchedOptionValue("--skip-cluster-check", false));
             }
         } catch (CallException failure) {
@@ -249,7 +249,10 @@ Catalog catalog = Catalog.read(directories, verify, progress);
                 .name("metastore " + NAME)
                 .addOption(Subcommands.helpOption())
                 .addSubcommand("list", command("Lists the restorable revisions and times."))
-                .addSubcommand("verify", command("Checks every file, and fails on corruption or a gap.").addOption(timeline()))
+                .addSubcommand(
+                        "verify",
+                        command("Checks every file, and fails on corruption or a gap.")
+                                .addOption(timeline()))
                 .addSubcommand("deletes", deletes)
                 .addSubcommand("undo", undoSpec())
                 .addSubcommand("export", export)
@@ -300,7 +303,7 @@ Catalog catalog = Catalog.read(directories, verify, progress);
                                 "--skip-cluster-check",
                                 boolean.class,
                                 "",
-                                "Accept a cluster ID that is not in the backup.")
+                                "Accept a cluster ID or history that is not in the backup.")
                         .build())
                 .addOption(timeline())
                 .addOption(tempDirOption());

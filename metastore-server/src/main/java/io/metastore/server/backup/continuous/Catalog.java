@@ -24,9 +24,9 @@ final class Catalog {
 
     private final List<Chain> chains = new ArrayList<>();
     /** By member directory. */
-private final Map<Location, List<String>> problems = new LinkedHashMap<>();
+    private final Map<Location, List<String>> problems = new LinkedHashMap<>();
 
-private final Set<String> links = new HashSet<>();
+    private final Set<String> links = new HashSet<>();
     private final Set<Location> found = new TreeSet<>(Comparator.comparing(Location::toString));
     /** The chains that members name as their newest, with the time at which they did. */
     private final Map<Location, Long> expected = new LinkedHashMap<>();
@@ -53,37 +53,38 @@ private final Set<String> links = new HashSet<>();
     }
 
     /** Ignores other backups that are nested in this one, which lie at least one level deeper than its chains. */
-private void find(Location directory, int depth) throws IOException {
-    Location.Listing listing = directory.list();
-    if (listing.files().stream().anyMatch(file -> Increment.matches(file) || file.name().startsWith(Chain.HEAD))) {
-        found.add(directory);
-        return;
-    }
-    if (depth == 0) {
-        return;
-    }
-    boolean isMember = false;
-    for (Location file : listing.files()) {
-        if (file.name().startsWith(MemberDirectory.LATEST_CHAIN)) {
-            expect(file);
-            isMember = true;
-        } else if (Lineage.isLink(file)) {
-            links.add(file.name());
+    private void find(Location directory, int depth) throws IOException {
+        Location.Listing listing = directory.list();
+        if (listing.files().stream()
+                .anyMatch(file -> Increment.matches(file) || file.name().startsWith(Chain.HEAD))) {
+            found.add(directory);
+            return;
+        }
+        if (depth == 0) {
+            return;
+        }
+        boolean isMember = false;
+        for (Location file : listing.files()) {
+            if (file.name().startsWith(MemberDirectory.LATEST_CHAIN)) {
+                expect(file);
+                isMember = true;
+            } else if (Lineage.isLink(file)) {
+                links.add(file.name());
+            }
+        }
+        // The member may have just added the chain that it names.
+        for (Location child : (isMember ? directory.list() : listing).directories()) {
+            if (!child.name().equals("lost+found")) {
+                find(child, isMember ? 0 : depth - 1);
+            }
         }
     }
-    // The member may have just added the chain that it names.
-    for (Location child : (isMember ? directory.list() : listing).directories()) {
-        if (!child.name().equals("lost+found")) {
-            find(child, isMember ? 0 : depth - 1);
-        }
+
+    private List<String> problemsBeside(Location child) {
+        return problems.computeIfAbsent(child.parent(), member -> new ArrayList<>());
     }
-}
 
-private List<String> problemsBeside(Location child) {
-    return problems.computeIfAbsent(child.parent(), member -> new ArrayList<>());
-}
-
-private void expect(Location file) throws IOException {
+    private void expect(Location file) throws IOException {
         try {
             Marker marker = Marker.read(file).orElse(null);
             if (marker != null) {
@@ -111,7 +112,8 @@ private void expect(Location file) throws IOException {
             }
         }
         expected.forEach((directory, millis) -> {
-            problemsBeside(directory).add(directory + ", the member's newest chain, is missing or has no intact snapshot");
+            problemsBeside(directory)
+                    .add(directory + ", the member's newest chain, is missing or has no intact snapshot");
             lostMillis = Math.max(lostMillis, millis);
         });
         timelines = Timeline.group(chains, links);
@@ -129,19 +131,21 @@ private void expect(Location file) throws IOException {
      * The last timeline of each cluster. A timeline continues its parent's cluster if it began after that cluster's end,
      * whereas a copy that ran alongside is another cluster.
      */
-List<Timeline> current() {
-    List<List<Timeline>> clusters = new ArrayList<>();
-    for (Timeline timeline : timelines) {
-        Optional<Timeline> parent = parentOf(timeline);
-        clusters.stream()
-            .filter(cluster -> parent.filter(cluster::contains).isPresent() && cluster.stream().allMatch(timeline::beganAfter))
-            .findAny()
-            .ifPresentOrElse(cluster -> cluster.add(timeline), () -> clusters.add(new ArrayList<>(List.of(timeline))));
+    List<Timeline> current() {
+        List<List<Timeline>> clusters = new ArrayList<>();
+        for (Timeline timeline : timelines) {
+            Optional<Timeline> parent = parentOf(timeline);
+            clusters.stream()
+                    .filter(cluster -> parent.filter(cluster::contains).isPresent()
+                            && cluster.stream().allMatch(timeline::beganAfter))
+                    .findAny()
+                    .ifPresentOrElse(
+                            cluster -> cluster.add(timeline), () -> clusters.add(new ArrayList<>(List.of(timeline))));
+        }
+        return clusters.stream().map(cluster -> cluster.get(cluster.size() - 1)).toList();
     }
-    return clusters.stream().map(cluster -> cluster.get(cluster.size() - 1)).toList();
-}
 
-Optional<Timeline> parentOf(Timeline timeline) {
+    Optional<Timeline> parentOf(Timeline timeline) {
         return timeline.parentAmong(timelines.subList(0, timelines.indexOf(timeline)));
     }
 
@@ -153,16 +157,21 @@ Optional<Timeline> parentOf(Timeline timeline) {
     /** Describes the corrupt and missing files. */
     List<String> problems() {
         return problemsOf(timelines);
-}
+    }
 
-/** Leaves out the problems of members that belong only to other timelines. */
-List<String> problemsOf(List<Timeline> selected) {
-return problems.entrySet().stream().filter(member -> hasMember(selected, member.getKey()) || !hasMember(timelines, member.getKey())).flatMap(member -> member.getValue().stream()).toList();
-}
+    /** Leaves out the problems of members that belong only to other timelines. */
+    List<String> problemsOf(List<Timeline> selected) {
+        return problems.entrySet().stream()
+                .filter(member -> hasMember(selected, member.getKey()) || !hasMember(timelines, member.getKey()))
+                .flatMap(member -> member.getValue().stream())
+                .toList();
+    }
 
-private static boolean hasMember(List<Timeline> timelines, Location member) {
-return timelines.stream().flatMap(timeline -> timeline.chains().stream()).anyMatch(chain -> chain.directory().parent().equals(member));
-}
+    private static boolean hasMember(List<Timeline> timelines, Location member) {
+        return timelines.stream()
+                .flatMap(timeline -> timeline.chains().stream())
+                .anyMatch(chain -> chain.directory().parent().equals(member));
+    }
 
     /** Describes the history that was never backed up in full, for example because the directory was unavailable. */
     List<String> omissions() {

@@ -50,18 +50,22 @@ record CatalogReport(Catalog catalog, PrintStream out) {
 
     /** Throws unless the backup is complete. */
     void printVerdict(History history) throws IOException {
-Timeline timeline = history.tip();
-long last = timeline.latest().orElseThrow(() -> new IOException("no revision is restorable in the current timeline")).last().revision();
-if (!history.problems().isEmpty()) {
-throw new IOException("files are corrupt or missing; the last restorable revision is " + last);
-}
-Timeline.Gap gap = timeline.firstLoss().orElse(null);
-if (gap != null) {
-throw new IOException(gap.describe() + "; the last restorable revision before them is " + gap.before());
-}
-if (timeline.writtenRevision() > last) {
-throw new IOException("revision " + timeline.writtenRevision() + " has no snapshot to start from; the last restorable revision is " + last);
-}
-out.println("All files are intact; the last restorable revision is " + last);
+        Timeline timeline = history.tip();
+        long last = timeline.latest()
+                .orElseThrow(() -> new IOException("no revision is restorable in the current timeline"))
+                .last()
+                .revision();
+        if (!history.problems().isEmpty()) {
+            throw new IOException("files are corrupt or missing; the last restorable revision is " + last);
+        }
+        Timeline.Gap gap = timeline.firstLoss().orElse(null);
+        if (gap != null) {
+            throw new IOException(gap.describe() + "; the last restorable revision before them is " + gap.before());
+        }
+        if (timeline.writtenRevision() > last) {
+            throw new IOException("revision " + timeline.writtenRevision()
+                    + " has no snapshot to start from; the last restorable revision is " + last);
+        }
+        out.println("All files are intact; the last restorable revision is " + last);
     }
 }

@@ -23,8 +23,8 @@ final class Chain {
     static final String HEAD = "00-head";
     /** Holds the {@link Lineage} and the member's {@link Origin}. A chain that has it must also have a {@link #HEAD}. */
     static final String ORIGIN = "00-origin";
-/** The field of the origin file for {@link OpenChain#seeds}. */
-static final String SEEDS = "seeds";
+    /** The field of the origin file for {@link OpenChain#seeds}. */
+    static final String SEEDS = "seeds";
 
     private final Location directory;
     private final List<String> problems = new ArrayList<>();
@@ -32,9 +32,9 @@ static final String SEEDS = "seeds";
     private final List<LogRange> ranges = new ArrayList<>();
     private final List<Span> spans = new ArrayList<>();
     private final List<Location> corruptFiles = new ArrayList<>();
-private Lineage lineage;
-private boolean lacksHead = true;
-private Optional<Origin> origin = Optional.empty();
+    private Lineage lineage;
+    private boolean lacksHead = true;
+    private Optional<Origin> origin = Optional.empty();
     private long headSequence;
     private long writtenRevision;
     private long writtenMillis;
@@ -42,7 +42,7 @@ private Optional<Origin> origin = Optional.empty();
 
     private Chain(Location directory) {
         this.directory = directory;
-this.lineage = Lineage.of(directory, Map.of());
+        this.lineage = Lineage.of(directory, Map.of());
     }
 
     /** Reads the chain mostly from its file names, without verifying the contents. */
@@ -54,40 +54,38 @@ this.lineage = Lineage.of(directory, Map.of());
      * @param verify whether to read all files and leave out the corrupt ones
      * @param corrupt files to leave out in any case
      */
-static Chain read(Location directory, boolean verify, Progress progress, Set<Location> corrupt) throws IOException {
+    static Chain read(Location directory, boolean verify, Progress progress, Set<Location> corrupt) throws IOException {
         Chain chain = new Chain(directory);
         chain.readMarkers(); // before the listing, because the member may be adding files
         List<Location> files = new ArrayList<>();
-for (Location file : directory.list().files()) {
-if (corrupt.contains(file)) {
-chain.report(file, new IOException("failed its checksum"));
-} else {
-files.add(file);
-}
-}
-List<Location> heads = Overwrites.versions(HEAD, files);
-if (!heads.isEmpty()) {
-chain.readHead(heads.get(heads.size() - 1));
-}
-if (chain.lacksHead) {
-chain.problems.add(directory.resolve(HEAD) + " is missing, so the newest increments may be missing too");
-}
+        for (Location file : directory.list().files()) {
+            if (corrupt.contains(file)) {
+                chain.report(file, new IOException("failed its checksum"));
+            } else {
+                files.add(file);
+            }
+        }
+        List<Location> heads = Overwrites.versions(HEAD, files);
+        if (!heads.isEmpty()) {
+            chain.readHead(heads.get(heads.size() - 1));
+        }
+        if (chain.lacksHead) {
+            chain.problems.add(directory.resolve(HEAD) + " is missing, so the newest increments may be missing too");
+        }
         chain.readSnapshots(files, verify, progress);
         chain.readIncrements(files, verify, progress);
         return chain;
     }
 
     static void writeHead(Increment newest, Overwrites overwrites) throws IOException {
-Marker head =
-        new Marker(Map.of(
-                        "sequence",
-                        newest.sequence(),
-                        "revision",
-                        newest.end().revision(),
-                        "time",
-                        newest.end().millis()))
-                ;
-overwrites.write(newest.file().parent().resolve(HEAD), Increment.number(newest.sequence()), head);
+        Marker head = new Marker(Map.of(
+                "sequence",
+                newest.sequence(),
+                "revision",
+                newest.end().revision(),
+                "time",
+                newest.end().millis()));
+        overwrites.write(newest.file().parent().resolve(HEAD), Increment.number(newest.sequence()), head);
     }
 
     Location directory() {
@@ -109,14 +107,14 @@ overwrites.write(newest.file().parent().resolve(HEAD), Increment.number(newest.s
     }
 
     List<Location> corruptFiles() {
-return corruptFiles;
-}
+        return corruptFiles;
+    }
 
-Lineage lineage() {
-return lineage;
-}
+    Lineage lineage() {
+        return lineage;
+    }
 
-Optional<Origin> origin() {
+    Optional<Origin> origin() {
         return origin;
     }
 
@@ -143,30 +141,30 @@ Optional<Origin> origin() {
     }
 
     private void readMarkers() throws IOException {
-        
+
         try {
             Optional<Marker> marker = Marker.read(directory.resolve(ORIGIN));
             lacksHead = marker.isPresent();
-lineage = Lineage.of(directory, marker.map(Marker::fields).orElse(Map.of()));
+            lineage = Lineage.of(directory, marker.map(Marker::fields).orElse(Map.of()));
             origin = marker.isPresent() ? Origin.of(marker.get()) : Optional.empty();
         } catch (IOException failure) {
             report(directory.resolve(ORIGIN), failure);
         }
         readHead(directory.resolve(HEAD));
-}
+    }
 
-private void readHead(Location file) throws IOException {
-try {
-Marker head = Marker.read(file).orElse(null);
-lacksHead &= head == null;
-if (head != null && head.get("sequence") > headSequence) {
+    private void readHead(Location file) throws IOException {
+        try {
+            Marker head = Marker.read(file).orElse(null);
+            lacksHead &= head == null;
+            if (head != null && head.get("sequence") > headSequence) {
                 headSequence = head.get("sequence");
                 writtenRevision = head.get("revision");
                 writtenMillis = head.get("time");
-            } 
+            }
         } catch (IOException failure) {
             lacksHead = false;
-report(file, failure);
+            report(file, failure);
         }
     }
 
@@ -290,7 +288,7 @@ report(file, failure);
         StoreUnavailableException.propagate(failure);
         if (!(failure instanceof NoSuchFileException)) {
             corruptFiles.add(file);
-problems.add(file + ": " + DataDirectory.reasonOf(failure));
+            problems.add(file + ": " + DataDirectory.reasonOf(failure));
         }
     }
 

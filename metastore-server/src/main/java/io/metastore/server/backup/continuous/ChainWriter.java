@@ -39,7 +39,9 @@ final class ChainWriter {
         Increment increment = next.exists() ? adopt(next, content) : write(next, content);
         boolean first = chain.writtenIndex() < 0;
         boolean idle = increment.start().equals(increment.end());
-        if (first || (increment.file().equals(next) && !(idle && directory.overwrites().areRefused()))) {
+        if (first
+                || (increment.file().equals(next)
+                        && !(idle && directory.overwrites().areRefused()))) {
             Chain.writeHead(increment, directory.overwrites());
         }
         Location origin = chain.directory().resolve(Chain.ORIGIN);
@@ -67,7 +69,8 @@ final class ChainWriter {
                 directory.requireMounted();
                 throw new BrokenChainException(file + ": " + corrupt);
             }
-            if (found.start().equals(end()) && found.end().equals(content.end().orEntryId(found.end().entryId()))) {
+            if (found.start().equals(end())
+                    && found.end().equals(content.end().orEntryId(found.end().entryId()))) {
                 return found;
             }
         }
@@ -85,7 +88,9 @@ final class ChainWriter {
             }
         };
         // An idle member rewrites one empty increment instead of adding files.
-        return previous != null && previous.start().equals(content.end()) && previous.inSync().from() == content.inSync().from()
+        return previous != null
+                        && previous.start().equals(content.end())
+                        && previous.inSync().from() == content.inSync().from()
                 ? directory.overwrites().write(previous.file(), next, write)
                 : write.to(next);
     }

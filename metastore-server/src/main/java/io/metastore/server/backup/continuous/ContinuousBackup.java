@@ -30,10 +30,10 @@ public final class ContinuousBackup implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ContinuousBackup.class);
     private static final Duration MAX_TICK = Duration.ofSeconds(1);
     private static final Duration WARN_AGE = Duration.ofSeconds(30);
-private static final Duration S3_RETRY_TIME = Duration.ofSeconds(25);
-private static final Duration CLOSE_IDLE = Duration.ofSeconds(2);
-/** Stays below a supervisor's grace period. The next start backs up the rest from the Raft log. */
-private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
+    private static final Duration S3_RETRY_TIME = Duration.ofSeconds(25);
+    private static final Duration CLOSE_IDLE = Duration.ofSeconds(2);
+    /** Stays below a supervisor's grace period. The next start backs up the rest from the Raft log. */
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
     private final BackupConfig config;
     private final MemberDirectory directory;
@@ -94,21 +94,33 @@ private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
      *
      * @param entries reads the Raft log; returns empty for a truncated entry, and throws IllegalStateException once stopped
      */
-public void readLogFrom(LongFunction<Optional<CommittedEntry>> entries) {
-increments.log().open(entries);
-}
+    public void readLogFrom(LongFunction<Optional<CommittedEntry>> entries) {
+        increments.log().open(entries);
+    }
 
-public void bindTo(Metrics metrics) {
+    public void bindTo(Metrics metrics) {
         metrics.gauge(
                 "metastore_backup_age_seconds",
                 "Age of the newest restorable state that this member has backed up, also across restarts.",
                 () -> age().toMillis() / 1e3);
         Upkeep upkeep = snapshots.upkeep();
-metrics.gauge("metastore_backup_restorable", "1 if the storage lists a snapshot of this member and all increments after it.", () -> upkeep.isRestorable() ? 1 : 0);
-metrics.gauge("metastore_backup_gaps", "Ranges of revisions that this member's backup lacks and no peer in the same directory has.", upkeep::gaps);
-metrics.gauge("metastore_backup_snapshot_failing", "1 if the last attempt to back up a snapshot failed or stalled.", () -> snapshots.isFailing() ? 1 : 0);
-metrics.gauge("metastore_backup_prune_failing", "1 if the last attempt to delete old backup files failed.", () -> upkeep.isPruneFailing() ? 1 : 0);
-metrics.counter(
+        metrics.gauge(
+                "metastore_backup_restorable",
+                "1 if the storage lists a snapshot of this member and all increments after it.",
+                () -> upkeep.isRestorable() ? 1 : 0);
+        metrics.gauge(
+                "metastore_backup_gaps",
+                "Ranges of revisions that this member's backup lacks and no peer in the same directory has.",
+                upkeep::gaps);
+        metrics.gauge(
+                "metastore_backup_snapshot_failing",
+                "1 if the last attempt to back up a snapshot failed or stalled.",
+                () -> snapshots.isFailing() ? 1 : 0);
+        metrics.gauge(
+                "metastore_backup_prune_failing",
+                "1 if the last attempt to delete old backup files failed.",
+                () -> upkeep.isPruneFailing() ? 1 : 0);
+        metrics.counter(
                 "metastore_backup_interruptions_total",
                 "Times that this member's backup could not continue its chain and started a new one.",
                 increments::interruptions);
@@ -130,7 +142,8 @@ metrics.counter(
     public void tick(Supplier<CompletableFuture<Void>> catchUp) {
         sync.tick(catchUp);
         snapshots.releaseIfStalled();
-        if (age().compareTo(WARN_AGE.plus(config.interval())) > 0 && System.nanoTime() - warnedNanos > WARN_AGE.toNanos()) {
+        if (age().compareTo(WARN_AGE.plus(config.interval())) > 0
+                && System.nanoTime() - warnedNanos > WARN_AGE.toNanos()) {
             warnedNanos = System.nanoTime();
             LOG.warn("backup is behind dir={} ageSeconds={}", directory.path(), age().toSeconds());
         }
@@ -140,24 +153,24 @@ metrics.counter(
     @Override
     public void close() {
         long deadline = System.nanoTime() + CLOSE_LIMIT.toNanos();
-increments.stop();
-awaitExit(incrementThread, increments.activity(), deadline);
-snapshots.stop();
-OpenChain chain = increments.chain();
-// Only the first snapshot of a chain is worth waiting for.
-boolean needed = chain != null && chain.resumedAfter() == null && !chain.isRestorable();
-awaitExit(snapshotThread, snapshots.activity(), needed ? deadline : System.nanoTime() + MAX_TICK.toNanos());
-if (incrementThread.isAlive() || snapshotThread.isAlive()) {
+        increments.stop();
+        awaitExit(incrementThread, increments.activity(), deadline);
+        snapshots.stop();
+        OpenChain chain = increments.chain();
+        // Only the first snapshot of a chain is worth waiting for.
+        boolean needed = chain != null && chain.resumedAfter() == null && !chain.isRestorable();
+        awaitExit(snapshotThread, snapshots.activity(), needed ? deadline : System.nanoTime() + MAX_TICK.toNanos());
+        if (incrementThread.isAlive() || snapshotThread.isAlive()) {
             LOG.warn("stopping before the backup is complete dir={}", directory.path());
         }
         snapshots.release();
-directory.close();
-}
+        directory.close();
+    }
 
-private static void awaitExit(Thread thread, Activity activity, long deadlineNanos) {
-activity.reset();
-do {
-Uninterruptibles.joinUninterruptibly(thread, 100, TimeUnit.MILLISECONDS);
-} while (thread.isAlive() && !activity.isIdleFor(CLOSE_IDLE) && deadlineNanos - System.nanoTime() > 0);
-}
+    private static void awaitExit(Thread thread, Activity activity, long deadlineNanos) {
+        activity.reset();
+        do {
+            Uninterruptibles.joinUninterruptibly(thread, 100, TimeUnit.MILLISECONDS);
+        } while (thread.isAlive() && !activity.isIdleFor(CLOSE_IDLE) && deadlineNanos - System.nanoTime() > 0);
+    }
 }

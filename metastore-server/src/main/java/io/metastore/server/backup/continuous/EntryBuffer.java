@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class EntryBuffer implements EntryListener {
     static final String OVERFLOW = "the backup directory is slower than the writes";
 
-private static final int ENTRY_OVERHEAD_BYTES = 160;
+    private static final int ENTRY_OVERHEAD_BYTES = 160;
     /** Keeps each fsync short, because entries queue up meanwhile. */
     static final int INCREMENT_BYTES = 4 << 20;
 
@@ -33,10 +33,10 @@ private static final int ENTRY_OVERHEAD_BYTES = 160;
 
     private long replayIndex;
     private long seeds;
-private long collectedSeeds;
-private boolean replaying;
-private boolean flushRequested;
-private boolean closed;
+    private long collectedSeeds;
+    private boolean replaying;
+    private boolean flushRequested;
+    private boolean closed;
     private @Nullable String endReason = "not started";
 
     /** @param endReason why no entries follow these, if so */
@@ -54,7 +54,8 @@ private boolean closed;
 
     @Override
     public synchronized void applied(long index, long term, ByteBuffer data) {
-        last = new Position(index, term, state.pendingRevision(), Position.entryIdOf(data), clock.millis()).orEntryId(last.entryId());
+        last = new Position(index, term, state.pendingRevision(), Position.entryIdOf(data), clock.millis())
+                .orEntryId(last.entryId());
         if (state.pendingStandby().getSeeds() != seeds && index > replayIndex) {
             end("the standby was seeded"); // a chain must have every revision
         }
@@ -67,7 +68,7 @@ private boolean closed;
         }
         if (endReason == null) {
             collectedSeeds = seeds;
-entries.add(new AppliedEntry(last, data));
+            entries.add(new AppliedEntry(last, data));
             queuedBytes += data.remaining() + ENTRY_OVERHEAD_BYTES;
             if (queuedBytes >= wakeBytes) {
                 notifyAll();
@@ -80,18 +81,18 @@ entries.add(new AppliedEntry(last, data));
         last = positionOfState();
         seeds = state.standby().getSeeds();
         if (replaying && entries.isEmpty()) {
-begin(); // the memory engine starts this way
-} else {
-end("the member loaded a Raft snapshot");
-}
+            begin(); // the memory engine starts this way
+        } else {
+            end("the member loaded a Raft snapshot");
+        }
     }
 
     /** Starts collecting the entries after the returned position. Returns null once closed. */
-synchronized @Nullable Position begin() {
-if (closed) {
-return null;
-}
-collectedSeeds = seeds;
+    synchronized @Nullable Position begin() {
+        if (closed) {
+            return null;
+        }
+        collectedSeeds = seeds;
         entries = new ArrayList<>();
         queuedBytes = 0;
         takenBytes = 0;
@@ -108,22 +109,22 @@ collectedSeeds = seeds;
     }
 
     synchronized void close() {
-closed = true;
-end("the member is stopping");
-}
+        closed = true;
+        end("the member is stopping");
+    }
 
-/** The number of times that a standby was seeded up to the last collected entry. */
-synchronized long seeds() {
-return collectedSeeds;
-}
+    /** The number of times that a standby was seeded up to the last collected entry. */
+    synchronized long seeds() {
+        return collectedSeeds;
+    }
 
-/** Ends the current or next {@link #await} at once. */
-synchronized void requestFlush() {
-flushRequested = true;
-notifyAll();
-}
+    /** Ends the current or next {@link #await} at once. */
+    synchronized void requestFlush() {
+        flushRequested = true;
+        notifyAll();
+    }
 
-synchronized boolean hasEnded() {
+    synchronized boolean hasEnded() {
         return endReason != null;
     }
 
@@ -134,7 +135,7 @@ synchronized boolean hasEnded() {
     /** Lets a full buffer discard the entries up to an index, which the previous chain probably has. */
     synchronized void beginReplay(long index) {
         replayIndex = index;
-replaying = true;
+        replaying = true;
     }
 
     /** The latest position at or before the end of the replay, or the start if that is later. */
@@ -151,7 +152,7 @@ replaying = true;
             discardReplayed();
         }
         replayIndex = 0;
-replaying = false;
+        replaying = false;
         return start;
     }
 
@@ -172,7 +173,10 @@ replaying = false;
     /** Releases the entries taken before, and waits until enough are queued for one write. */
     synchronized void await(long deadlineNanos) throws InterruptedException {
         takenBytes = 0;
-        while (endReason == null && !flushRequested && queuedBytes < wakeBytes && deadlineNanos - System.nanoTime() > 0) {
+        while (endReason == null
+                && !flushRequested
+                && queuedBytes < wakeBytes
+                && deadlineNanos - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
         }
     }
@@ -181,7 +185,7 @@ replaying = false;
         Taken taken = new Taken(entries, endReason);
         entries = new ArrayList<>();
         takenBytes = queuedBytes;
-flushRequested = false;
+        flushRequested = false;
         queuedBytes = 0;
         return taken;
     }

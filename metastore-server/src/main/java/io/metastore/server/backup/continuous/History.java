@@ -32,7 +32,7 @@ final class History {
     private final Catalog catalog;
     private final boolean named;
     private final Timeline tip;
-/** The selected timeline, followed by its ancestors. */
+    /** The selected timeline, followed by its ancestors. */
     private final List<Part> parts = new ArrayList<>();
 
     History(Catalog catalog, int timeline) throws IOException {
@@ -43,30 +43,30 @@ final class History {
         this.catalog = catalog;
         named = timeline != CURRENT;
         List<Timeline> candidates = named ? List.of(catalog.timelines().get(timeline - 1)) : catalog.current();
-if (candidates.isEmpty()) {
-throw new IOException("no revision is restorable; no chain has an intact increment");
-}
-if (candidates.size() > 1) {
-throw ambiguous(catalog, candidates);
-}
-tip = candidates.get(0);
-long lastRevision = Long.MAX_VALUE;
-for (Timeline each = tip; each != null; each = catalog.parentOf(each).orElse(null)) {
-parts.add(new Part(each, lastRevision));
-lastRevision = Math.min(lastRevision, each.sharedRevision());
-}
-}
+        if (candidates.isEmpty()) {
+            throw new IOException("no revision is restorable; no chain has an intact increment");
+        }
+        if (candidates.size() > 1) {
+            throw ambiguous(catalog, candidates);
+        }
+        tip = candidates.get(0);
+        long lastRevision = Long.MAX_VALUE;
+        for (Timeline each = tip; each != null; each = catalog.parentOf(each).orElse(null)) {
+            parts.add(new Part(each, lastRevision));
+            lastRevision = Math.min(lastRevision, each.sharedRevision());
+        }
+    }
 
-Timeline tip() {
-return tip;
-}
+    Timeline tip() {
+        return tip;
+    }
 
-/** The corrupt and missing files; for a named timeline, not those of other clusters. */
-List<String> problems() {
-return named ? catalog.problemsOf(parts.stream().map(Part::timeline).toList()) : catalog.problems();
-}
+    /** The corrupt and missing files; for a named timeline, not those of other clusters. */
+    List<String> problems() {
+        return named ? catalog.problemsOf(parts.stream().map(Part::timeline).toList()) : catalog.problems();
+    }
 
-Catalog catalog() {
+    Catalog catalog() {
         return catalog;
     }
 
@@ -95,7 +95,7 @@ Catalog catalog() {
                 .orElseThrow(() ->
                         new IOException("the latest state is not restorable; its timeline has no intact snapshot"));
         long revision = span.last().revision();
-        
+
         if (revision < tip.writtenRevision() || (!named && catalog.hasLostChainAfter(tip.lastMillis()))) {
             throw new IOException("the latest state is not restorable; pass --to-revision=" + revision
                     + " to accept the loss of later writes");
@@ -111,7 +111,7 @@ Catalog catalog() {
     Target.Point locate(Target target) throws IOException {
         List<Target.Point> points = new ArrayList<>();
         for (Part part : parts) {
-            if (points.isEmpty() ) {
+            if (points.isEmpty()) {
                 points.addAll(pointsIn(part, target));
             }
         }
@@ -136,13 +136,23 @@ Catalog catalog() {
     }
 
     private static AmbiguousException ambiguous(Catalog catalog, List<Timeline> candidates) {
-StringBuilder message = new StringBuilder("the backups may be of different clusters; pass one of these options or directories:");
-for (Timeline timeline : candidates) {
-message.append(String.format(Locale.ROOT, "%n  --timeline=%d  %s  (cluster %x, %s, until %s)", catalog.numberOf(timeline),
-timeline.latest().map(Span::directory).orElse(timeline.chains().get(0).directory()), timeline.clusterId(),
-timeline.latest().map(span -> "up to revision " + span.last().revision()).orElse("no snapshot"), Instant.ofEpochMilli(timeline.lastMillis())));
-}
-return new AmbiguousException(message.toString());
+        StringBuilder message = new StringBuilder(
+                "the backups may be of different clusters; pass one of these options or directories:");
+        for (Timeline timeline : candidates) {
+            message.append(String.format(
+                    Locale.ROOT,
+                    "%n  --timeline=%d  %s  (cluster %x, %s, until %s)",
+                    catalog.numberOf(timeline),
+                    timeline.latest()
+                            .map(Span::directory)
+                            .orElse(timeline.chains().get(0).directory()),
+                    timeline.clusterId(),
+                    timeline.latest()
+                            .map(span -> "up to revision " + span.last().revision())
+                            .orElse("no snapshot"),
+                    Instant.ofEpochMilli(timeline.lastMillis())));
+        }
+        return new AmbiguousException(message.toString());
     }
 
     private String otherTimelineHint(Target target) throws IOException {

@@ -29,8 +29,8 @@ final class Increment {
 
     private static final int MAGIC = 0x4d53424b; // MSBK
     private static final int FORMAT = 1;
-/** The same layout, with positions that are not {@linkplain Position#exact exact}. */
-private static final int RECOVERED_FORMAT = 2;
+    /** The same layout, with positions that are not {@linkplain Position#exact exact}. */
+    private static final int RECOVERED_FORMAT = 2;
 
     private static final int HEADER_BYTES = 2 * Integer.BYTES;
     private static final int ENTRY_HEADER_BYTES = Position.BYTES + Integer.BYTES;
@@ -57,12 +57,12 @@ private static final int RECOVERED_FORMAT = 2;
     }
 
     static String name(long sequence) {
-return number(sequence) + ".inc";
-}
+        return number(sequence) + ".inc";
+    }
 
-static String number(long sequence) {
-return String.format(Locale.ROOT, "%016d", sequence);
-}
+    static String number(long sequence) {
+        return String.format(Locale.ROOT, "%016d", sequence);
+    }
 
     Location file() {
         return file;
@@ -210,14 +210,13 @@ return String.format(Locale.ROOT, "%016d", sequence);
     static final class Writer implements AutoCloseable {
         private final Increment increment;
         private final Upload out;
-        private final ByteBuffer buffer =
-                ByteBuffer.allocate(BUFFER_BYTES).putInt(MAGIC);
+        private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).putInt(MAGIC);
         private final CRC32C crc = new CRC32C();
         private final Position start;
         private Position end;
 
         Writer(Location file, Position start, boolean exact) throws IOException {
-buffer.putInt(exact ? FORMAT : RECOVERED_FORMAT);
+            buffer.putInt(exact ? FORMAT : RECOVERED_FORMAT);
             this.increment = new Increment(file);
             this.out = file.create(EntryBuffer.INCREMENT_BYTES);
             this.start = start;
@@ -225,12 +224,12 @@ buffer.putInt(exact ? FORMAT : RECOVERED_FORMAT);
         }
 
         void appendAll(List<AppliedEntry> entries) throws IOException {
-for (AppliedEntry entry : entries) {
-append(entry);
-}
-}
+            for (AppliedEntry entry : entries) {
+                append(entry);
+            }
+        }
 
-void append(AppliedEntry entry) throws IOException {
+        void append(AppliedEntry entry) throws IOException {
             if (buffer.remaining() < ENTRY_HEADER_BYTES) {
                 flush();
             }

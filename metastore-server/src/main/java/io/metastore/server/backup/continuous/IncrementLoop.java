@@ -43,7 +43,14 @@ final class IncrementLoop implements Runnable {
         T run() throws IOException;
     }
 
-    IncrementLoop(MemberDirectory directory, EntryBuffer buffer, SyncMonitor sync, Duration interval, long clusterId, InstantSource clock, BooleanSupplier awaitsSeed) {
+    IncrementLoop(
+            MemberDirectory directory,
+            EntryBuffer buffer,
+            SyncMonitor sync,
+            Duration interval,
+            long clusterId,
+            InstantSource clock,
+            BooleanSupplier awaitsSeed) {
         this.awaitsSeed = awaitsSeed;
         this.startedUnseeded = awaitsSeed.getAsBoolean();
         this.directory = directory;
@@ -132,20 +139,26 @@ final class IncrementLoop implements Runnable {
 
     /** Reopens the previous chain if possible. Returns the position before the buffered entries, or null to exit. */
     private @Nullable Position resume() throws IOException, InterruptedException {
-        Resumption previous = retry("read the backup directory", () -> Resumption.find(directory, clusterId)).orElse(null);
+        Resumption previous = retry("read the backup directory", () -> Resumption.find(directory, clusterId))
+                .orElse(null);
         log.awaitOpen();
         if (previous != null) {
             Position reached = previous.await(buffer, sync, stopped);
             boolean proven = previous.precedes(reached, log, directory.positionFile());
             lineage = proven ? previous.chain().lineage().inherited() : Lineage.create(reached.millis());
-            if (proven && previous.extensible() && canReach(previous.chain(), previous.chain().start(), reached)) {
+            if (proven
+                    && previous.extensible()
+                    && canReach(previous.chain(), previous.chain().start(), reached)) {
                 chain = previous.chain();
                 return buffer.endReplay(true);
             }
             if (log.isClosed()) {
                 return null; // the next start can consult the log
             }
-            interrupted(proven ? "the previous chain is incomplete, and cannot be extended from the Raft log" : "the previous chain may hold another history");
+            interrupted(
+                    proven
+                            ? "the previous chain is incomplete, and cannot be extended from the Raft log"
+                            : "the previous chain may hold another history");
         } else if (log.isClosed() && buffer.lastIndex() == firstIndex) {
             return null;
         }
@@ -181,7 +194,8 @@ final class IncrementLoop implements Runnable {
         return retry("create a backup chain", () -> {
             // The lock keeps retention from taking the new chain for an abandoned one.
             synchronized (directory) {
-                OpenChain opened = new OpenChain(directory.createChain(clock.instant()), identified, own, buffer.seeds(), null);
+                OpenChain opened =
+                        new OpenChain(directory.createChain(clock.instant()), identified, own, buffer.seeds(), null);
                 chain = opened;
                 return opened;
             }
@@ -211,8 +225,14 @@ final class IncrementLoop implements Runnable {
 
     private void recover(ChainWriter writer, Position last) throws IOException, InterruptedException {
         Position after = writer.end();
-        publish(writer, new ChainWriter.Content(out -> log.copy(after, last, out), last, after.revision() == last.revision(), InSync.NEVER));
-        LOG.info("backed up missed entries from the Raft log afterRevision={} lastRevision={}", after.revision(), last.revision());
+        publish(
+                writer,
+                new ChainWriter.Content(
+                        out -> log.copy(after, last, out), last, after.revision() == last.revision(), InSync.NEVER));
+        LOG.info(
+                "backed up missed entries from the Raft log afterRevision={} lastRevision={}",
+                after.revision(),
+                last.revision());
     }
 
     /**
@@ -233,8 +253,16 @@ final class IncrementLoop implements Runnable {
             String endReason = taken.endReason();
             // After the end of the buffer, a confirmation may cover entries that were dropped.
             InSync period = endReason == null ? confirmed.period() : InSync.NEVER;
-            Position end = entries.isEmpty() ? writer.end() : entries.get(entries.size() - 1).position();
-            publish(writer, new ChainWriter.Content(out -> out.appendAll(entries), end, true, new InSync(Math.max(timedFrom, period.from()), period.until())));
+            Position end = entries.isEmpty()
+                    ? writer.end()
+                    : entries.get(entries.size() - 1).position();
+            publish(
+                    writer,
+                    new ChainWriter.Content(
+                            out -> out.appendAll(entries),
+                            end,
+                            true,
+                            new InSync(Math.max(timedFrom, period.from()), period.until())));
             entries.clear();
             if (endReason != null) {
                 return endReason;

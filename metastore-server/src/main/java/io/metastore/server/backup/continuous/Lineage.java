@@ -26,7 +26,12 @@ record Lineage(long id, long beganMillis, boolean recorded) {
         Long id = origin.get("lineage");
         String path = chain.parent().name() + "/" + chain.name();
         return id == null
-                ? new Lineage(Hashing.sha256().hashString(path, StandardCharsets.UTF_8).asLong(), 0, false)
+                ? new Lineage(
+                        Hashing.sha256()
+                                .hashString(path, StandardCharsets.UTF_8)
+                                .asLong(),
+                        0,
+                        false)
                 : new Lineage(id, origin.getOrDefault("began", 0L), true);
     }
 

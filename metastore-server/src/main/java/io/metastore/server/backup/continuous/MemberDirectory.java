@@ -44,8 +44,8 @@ final class MemberDirectory {
     private final SpaceGuard memberDisks;
     private final PositionFile positionFile;
     private final Location originFile;
-private final BackupAge age;
-private final Overwrites overwrites = new Overwrites();
+    private final BackupAge age;
+    private final Overwrites overwrites = new Overwrites();
 
     /** Does not access the storage. */
     MemberDirectory(BackupStorage storage, String memberName, Path memberData, SpaceGuard memberDisks)
@@ -56,7 +56,7 @@ private final Overwrites overwrites = new Overwrites();
         this.memberDisks = memberDisks;
         this.positionFile = new PositionFile(memberData);
         this.age = new BackupAge(memberData);
-this.originFile = Origin.fileIn(memberData);
+        this.originFile = Origin.fileIn(memberData);
     }
 
     private static String id(Path memberData) throws IOException {
@@ -78,14 +78,14 @@ this.originFile = Origin.fileIn(memberData);
     }
 
     BackupAge age() {
-return age;
-}
+        return age;
+    }
 
-Overwrites overwrites() {
-return overwrites;
-}
+    Overwrites overwrites() {
+        return overwrites;
+    }
 
-Marker origin() {
+    Marker origin() {
         Marker none = new Marker(Map.of());
         try {
             return Marker.read(originFile).orElse(none);
@@ -101,7 +101,7 @@ Marker origin() {
 
     void markLatest(Location chain) throws IOException {
         long millis = CHAIN_TIME.parse(chain.name(), Instant::from).toEpochMilli();
-overwrites.write(path.resolve(LATEST_CHAIN), chain.name(), new Marker(Map.of("time", millis)));
+        overwrites.write(path.resolve(LATEST_CHAIN), chain.name(), new Marker(Map.of("time", millis)));
     }
 
     /** Never creates the parent of the backup directory, whose absence suggests an unmounted volume. */
@@ -143,15 +143,17 @@ overwrites.write(path.resolve(LATEST_CHAIN), chain.name(), new Marker(Map.of("ti
     }
 
     List<Location> chains() throws IOException {
-return chainsIn(path);
-}
+        return chainsIn(path);
+    }
 
-/** The directories of the other members, of any cluster, that share the backup directory. */
-List<Location> neighbors() throws IOException {
-return root.list().directories().stream().filter(other -> !other.equals(path) && other.name().matches(".*-[0-9a-f]{16}")).toList();
-}
+    /** The directories of the other members, of any cluster, that share the backup directory. */
+    List<Location> neighbors() throws IOException {
+        return root.list().directories().stream()
+                .filter(other -> !other.equals(path) && other.name().matches(".*-[0-9a-f]{16}"))
+                .toList();
+    }
 
-static List<Location> chainsIn(Location path) throws IOException {
+    static List<Location> chainsIn(Location path) throws IOException {
         return path.localPath().map(Files::isDirectory).orElse(true)
                 ? path.list().directories().stream()
                         .filter(chain -> CHAIN_NAME.matcher(chain.name()).matches())

@@ -8,16 +8,16 @@ import org.jspecify.annotations.Nullable;
 final class OpenChain {
     private final Location directory;
     private final Position start;
-private final Lineage lineage;
-private final long seeds;
+    private final Lineage lineage;
+    private final long seeds;
     private final @Nullable Increment resumedAfter;
     private volatile long writtenIndex = -1;
-private volatile long firstSnapshotIndex = Long.MAX_VALUE;
+    private volatile long firstSnapshotIndex = Long.MAX_VALUE;
     private volatile @Nullable Location latestSnapshot;
 
     OpenChain(Location directory, Position start, Lineage lineage, long seeds, @Nullable Increment resumedAfter) {
-this.lineage = lineage;
-this.seeds = seeds;
+        this.lineage = lineage;
+        this.seeds = seeds;
         this.directory = directory;
         this.start = start;
         this.resumedAfter = resumedAfter;
@@ -32,24 +32,24 @@ this.seeds = seeds;
     }
 
     Lineage lineage() {
-return lineage;
-}
+        return lineage;
+    }
 
-/** The number of times that a standby was seeded before this chain. A seed skips revisions, so it ends a chain. */
-long seeds() {
-return seeds;
-}
+    /** The number of times that a standby was seeded before this chain. A seed skips revisions, so it ends a chain. */
+    long seeds() {
+        return seeds;
+    }
 
-/** The last index in the increments; -1 until this process has added one. */
-long writtenIndex() {
-return writtenIndex;
-}
+    /** The last index in the increments; -1 until this process has added one. */
+    long writtenIndex() {
+        return writtenIndex;
+    }
 
-void addIncrement(Position end) {
-writtenIndex = end.index();
-}
+    void addIncrement(Position end) {
+        writtenIndex = end.index();
+    }
 
-/** The last increment from before the restart; null for a new chain. */
+    /** The last increment from before the restart; null for a new chain. */
     @Nullable
     Increment resumedAfter() {
         return resumedAfter;
@@ -66,13 +66,13 @@ writtenIndex = end.index();
     }
 
     /** Call it if increments after the latest snapshot are lost. */
-synchronized void forgetSnapshots() {
-latestSnapshot = null;
-firstSnapshotIndex = Long.MAX_VALUE;
-}
+    synchronized void forgetSnapshots() {
+        latestSnapshot = null;
+        firstSnapshotIndex = Long.MAX_VALUE;
+    }
 
-/** Whether the end of the chain can be restored. */
-boolean isRestorable() {
-return firstSnapshotIndex <= writtenIndex;
-}
+    /** Whether the end of the chain can be restored. */
+    boolean isRestorable() {
+        return firstSnapshotIndex <= writtenIndex;
+    }
 }

@@ -16,25 +16,25 @@ record Position(long index, long term, long revision, long entryId, long millis,
     static final int BYTES = 5 * Long.BYTES;
 
     Position(long index, long term, long revision, long entryId, long millis) {
-this(index, term, revision, entryId, millis, true);
-}
+        this(index, term, revision, entryId, millis, true);
+    }
 
-static Position read(ByteBuffer in) {
-long index = in.getLong();
-long term = in.getLong();
-long revision = in.getLong();
-return new Position(index, term, Math.abs(revision), in.getLong(), in.getLong(), revision >= 0);
-}
+    static Position read(ByteBuffer in) {
+        long index = in.getLong();
+        long term = in.getLong();
+        long revision = in.getLong();
+        return new Position(index, term, Math.abs(revision), in.getLong(), in.getLong(), revision >= 0);
+    }
 
-/** The entry's sequence number, which starts at a random value in each process; 0 without commands. */
-static long entryIdOf(ByteBuffer data) {
-EntryOrigin origin = CommandCodec.originOf(data);
-return origin == null ? 0 : origin.sequence();
-}
+    /** The entry's sequence number, which starts at a random value in each process; 0 without commands. */
+    static long entryIdOf(ByteBuffer data) {
+        EntryOrigin origin = CommandCodec.originOf(data);
+        return origin == null ? 0 : origin.sequence();
+    }
 
-Position orEntryId(long earlier) {
-return entryId == 0 ? new Position(index, term, revision, earlier, millis, exact) : this;
-}
+    Position orEntryId(long earlier) {
+        return entryId == 0 ? new Position(index, term, revision, earlier, millis, exact) : this;
+    }
 
     ByteBuffer write(ByteBuffer out) {
         return out.putLong(index)
@@ -46,6 +46,7 @@ return entryId == 0 ? new Position(index, term, revision, earlier, millis, exact
 
     /** Compares the positions of two chains at one index. */
     boolean agreesWith(Position other) {
-        return (revision == other.revision || !exact || !other.exact) && (entryId == other.entryId || entryId == 0 || other.entryId == 0);
+        return (revision == other.revision || !exact || !other.exact)
+                && (entryId == other.entryId || entryId == 0 || other.entryId == 0);
     }
 }

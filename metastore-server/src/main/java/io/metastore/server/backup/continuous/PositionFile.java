@@ -17,11 +17,10 @@ import org.slf4j.LoggerFactory;
 final class PositionFile {
     private static final Logger LOG = LoggerFactory.getLogger(PositionFile.class);
 
-    
     private final Path file;
 
     PositionFile(Path memberData) {
-        
+
         this.file = memberData.resolve("backup-position");
     }
 
@@ -34,14 +33,14 @@ final class PositionFile {
     }
 
     /** Writes in place, which needs no free space and never leaves the file empty. */
-static void overwrite(Path file, byte[] content) throws IOException {
-if (Files.notExists(file)) {
-Files.createFile(file, OwnerOnly.file(file.resolveSibling(".")));
-}
-Files.write(file, content, StandardOpenOption.WRITE);
-}
+    static void overwrite(Path file, byte[] content) throws IOException {
+        if (Files.notExists(file)) {
+            Files.createFile(file, OwnerOnly.file(file.resolveSibling(".")));
+        }
+        Files.write(file, content, StandardOpenOption.WRITE);
+    }
 
-/** The recorded index, or 0. */
+    /** The recorded index, or 0. */
     long index() {
         try {
             byte[] bytes = Files.readAllBytes(file);

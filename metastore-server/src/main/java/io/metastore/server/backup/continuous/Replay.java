@@ -45,7 +45,7 @@ final class Replay implements AutoCloseable {
     private Position position;
     private Runnable afterCommit = () -> {};
     private long visitedRevision;
-private @Nullable EngineSnapshot atTarget;
+    private @Nullable EngineSnapshot atTarget;
 
     interface ChangeVisitor {
         /** For a deletion, the change has only the key. */
@@ -111,55 +111,65 @@ private @Nullable EngineSnapshot atTarget;
 
     /** Returns the state at the point, which the caller closes. */
     Backup backupAt(Target.Point point) throws IOException {
-    applyUpTo(point.position().index());
-    if (point.splitsEntry()) {
-        long index = position.index();
-        for (Increment increment : span.log().between(index, index + 1)) {
-            increment.verify().forEach(entry -> entry.position().index() <= index || approach(point.revision(), entry));
+        applyUpTo(point.position().index());
+        if (point.splitsEntry()) {
+            long index = position.index();
+            for (Increment increment : span.log().between(index, index + 1)) {
+                increment
+                        .verify()
+                        .forEach(entry -> entry.position().index() <= index || approach(point.revision(), entry));
+            }
         }
+        if (atTarget == null) {
+            requireRevision(point.revision());
+        }
+        EngineSnapshot result = atTarget == null ? snapshot() : atTarget;
+        atTarget = null;
+        return Backup.of(
+                result,
+                false,
+                position.index(),
+                position.term(),
+                Version.storage(state.members().clusterVersion()),
+                span.lineage().id());
     }
-    if (atTarget == null) {
-        requireRevision(point.revision());
-    }
-    EngineSnapshot result = atTarget == null ? snapshot() : atTarget;
-    atTarget = null;
-    return Backup.of(result, false, position.index(), position.term(), Version.storage(state.members().clusterVersion()), span.lineage().id());
-}
 
-/**
+    /**
      * Applies an entry one revision at a time. If that passes the target revision, {@link #atTarget} holds the state before.
      * Returns whether the next entry is needed too.
      */
-private boolean approach(long revision, AppliedEntry entry) {
-    Position after = entry.position();
-    List<Command> commands = commands(entry).stream().flatMap(command -> split(command, revision)).toList();
-    // An exact entry ends after the target revision, so its last command is never needed.
-    for (Command command : commands.subList(0, Math.max(0, commands.size() - (after.exact() ? 1 : 0)))) {
-        atTarget = state.store().currentRevision() == revision ? snapshot() : null;
-        var unused = state.apply(command, after.index(), after.term());
-        commit();
-        if (state.store().currentRevision() > revision) {
-            return false;
+    private boolean approach(long revision, AppliedEntry entry) {
+        Position after = entry.position();
+        List<Command> commands = commands(entry).stream()
+                .flatMap(command -> split(command, revision))
+                .toList();
+        // An exact entry ends after the target revision, so its last command is never needed.
+        for (Command command : commands.subList(0, Math.max(0, commands.size() - (after.exact() ? 1 : 0)))) {
+            atTarget = state.store().currentRevision() == revision ? snapshot() : null;
+            var unused = state.apply(command, after.index(), after.term());
+            commit();
+            if (state.store().currentRevision() > revision) {
+                return false;
+            }
+            releaseTarget();
         }
-        releaseTarget();
+        if (!after.exact()) {
+            position = after;
+        }
+        return !after.exact();
     }
-    if (!after.exact()) {
-        position = after;
-    }
-    return !after.exact();
-}
 
-private EngineSnapshot snapshot() {
-    state.store().compactor().erased(state.store().compactedRevision()).join();
-    return engine.snapshot();
-}
-
-private void releaseTarget() {
-    if (atTarget != null) {
-        atTarget.close();
-        atTarget = null;
+    private EngineSnapshot snapshot() {
+        state.store().compactor().erased(state.store().compactedRevision()).join();
+        return engine.snapshot();
     }
-}
+
+    private void releaseTarget() {
+        if (atTarget != null) {
+            atTarget.close();
+            atTarget = null;
+        }
+    }
 
     private void applyUpTo(long lastIndex) throws IOException {
         checkPosition();
@@ -209,7 +219,9 @@ private void releaseTarget() {
     }
 
     private static Stream<Command> split(Command command, long target) {
-if (command instanceof Command.Standby standby && standby.step().getRecords().getRecordsList().stream().anyMatch(each -> each.getRevision() > target)) {
+        if (command instanceof Command.Standby standby
+                && standby.step().getRecords().getRecordsList().stream()
+                        .anyMatch(each -> each.getRevision() > target)) {
             return singleRevisions(standby.step());
         }
         return command instanceof Command.RevokeExpired expired
@@ -239,12 +251,12 @@ if (command instanceof Command.Standby standby && standby.step().getRecords().ge
     }
 
     private void checkPosition() throws IOException {
-if (position.exact()) {
-requireRevision(position.revision());
-}
-}
+        if (position.exact()) {
+            requireRevision(position.revision());
+        }
+    }
 
-private void requireRevision(long expected) throws IOException {
+    private void requireRevision(long expected) throws IOException {
         long found = state.store().currentRevision();
         if (found != expected) {
             throw new IOException("replaying " + span.directory() + " gives revision " + found + " instead of "
@@ -256,6 +268,6 @@ private void requireRevision(long expected) throws IOException {
     public void close() {
         progress.end();
         releaseTarget();
-state.close();
+        state.close();
     }
 }

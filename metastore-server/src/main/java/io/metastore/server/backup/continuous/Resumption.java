@@ -30,7 +30,9 @@ record Resumption(OpenChain chain, boolean extensible) {
         buffer.beginReplay(end);
         while (true) {
             // A member whose data directory was rolled back catches up without reaching the end.
-            boolean done = buffer.lastIndex() >= end || stopped.getCount() == 0 || !sync.latest().period().equals(InSync.NEVER);
+            boolean done = buffer.lastIndex() >= end
+                    || stopped.getCount() == 0
+                    || !sync.latest().period().equals(InSync.NEVER);
             if (buffer.hasEnded() && buffer.replayed().index() < end) {
                 buffer.begin();
             }
@@ -45,7 +47,9 @@ record Resumption(OpenChain chain, boolean extensible) {
     boolean precedes(Position reached, AppliedLog log, PositionFile recorded) {
         Position end = chain.start();
         boolean atEnd = reached.index() == end.index();
-        if (reached.index() < end.index() || reached.revision() < end.revision() || (atEnd && (reached.term() != end.term() || !reached.agreesWith(end)))) {
+        if (reached.index() < end.index()
+                || reached.revision() < end.revision()
+                || (atEnd && (reached.term() != end.term() || !reached.agreesWith(end)))) {
             return false;
         }
         long entryId = atEnd && reached.entryId() != 0 ? reached.entryId() : log.entryIdAt(end.index(), reached);
@@ -72,11 +76,16 @@ record Resumption(OpenChain chain, boolean extensible) {
     private static Optional<Resumption> reopen(Location chain, long clusterId, boolean newest) throws IOException {
         chain.deleteIncomplete();
         List<Location> files = chain.list().files();
-        long snapshotIndex = files.stream().flatMap(each -> FullSnapshot.of(each).stream()).mapToLong(FullSnapshot::index).max().orElse(Long.MAX_VALUE);
+        long snapshotIndex = files.stream()
+                .flatMap(each -> FullSnapshot.of(each).stream())
+                .mapToLong(FullSnapshot::index)
+                .max()
+                .orElse(Long.MAX_VALUE);
         boolean intact = newest;
         Map<String, Long> origin = Map.of();
         try {
-            origin = Marker.read(chain.resolve(Chain.ORIGIN)).map(Marker::fields).orElse(origin);
+            origin =
+                    Marker.read(chain.resolve(Chain.ORIGIN)).map(Marker::fields).orElse(origin);
         } catch (IOException failure) {
             warn(chain.resolve(Chain.ORIGIN), failure);
             intact = false;
@@ -85,13 +94,17 @@ record Resumption(OpenChain chain, boolean extensible) {
         if (!lineage.recorded() && snapshotIndex == Long.MAX_VALUE) {
             return Optional.empty();
         }
-        for (Location file : Lists.reverse(files.stream().filter(Increment::matches).toList())) {
+        for (Location file :
+                Lists.reverse(files.stream().filter(Increment::matches).toList())) {
             Increment last = new Increment(file);
             try {
                 last.verify();
                 OpenChain open = new OpenChain(chain, last.end(), lineage, origin.getOrDefault(Chain.SEEDS, 0L), last);
                 // A snapshot after the last increment cannot be matched with this member's history.
-                return last.clusterId() == clusterId ? Optional.of(new Resumption(open, intact && snapshotIndex <= last.end().index())) : Optional.empty();
+                return last.clusterId() == clusterId
+                        ? Optional.of(new Resumption(
+                                open, intact && snapshotIndex <= last.end().index()))
+                        : Optional.empty();
             } catch (IOException failure) {
                 warn(file, failure);
                 intact = false;

@@ -27,7 +27,9 @@ final class Retention {
         private static final long serialVersionUID = 1;
 
         CorruptException(Location snapshot, IOException cause) {
-            super("keeping older backups, because " + snapshot + " or an increment after it is corrupt: " + cause, cause);
+            super(
+                    "keeping older backups, because " + snapshot + " or an increment after it is corrupt: " + cause,
+                    cause);
         }
     }
 
@@ -42,23 +44,29 @@ final class Retention {
      * @param open the chain that is being written, if any
      */
     void apply(List<Chain> all, @Nullable Timeline own, @Nullable Location open, long cutoffMillis) throws IOException {
-        List<Chain> chains = all.stream().filter(chain -> own != null && own.chains().contains(chain)).toList();
+        List<Chain> chains = all.stream()
+                .filter(chain -> own != null && own.chains().contains(chain))
+                .toList();
         try {
             if (own != null) {
                 deleteExpired(chains, own, open, cutoffMillis);
             }
         } finally {
             for (Chain chain : all) {
-                if (!chain.directory().equals(open) && (chains.contains(chain) || chain.writtenMillis() <= cutoffMillis)) {
+                if (!chain.directory().equals(open)
+                        && (chains.contains(chain) || chain.writtenMillis() <= cutoffMillis)) {
                     removeLeftovers(chain, cutoffMillis);
                 }
             }
         }
     }
 
-    private void deleteExpired(List<Chain> chains, Timeline own, @Nullable Location open, long cutoffMillis) throws IOException {
+    private void deleteExpired(List<Chain> chains, Timeline own, @Nullable Location open, long cutoffMillis)
+            throws IOException {
         for (int i = chains.size() - 1; i >= 0; i--) {
-            List<Chain> older = chains.subList(0, i).stream().filter(chain -> !chain.directory().equals(open)).toList();
+            List<Chain> older = chains.subList(0, i).stream()
+                    .filter(chain -> !chain.directory().equals(open))
+                    .toList();
             for (Span span : Lists.reverse(chains.get(i).spans())) {
                 for (FullSnapshot base : Lists.reverse(span.snapshots())) {
                     if (base.millis() <= cutoffMillis) {
@@ -92,11 +100,14 @@ final class Retention {
     private static void deleteChain(Location chain) throws IOException {
         chain.deleteIncomplete();
         for (Location file : chain.list().files().stream()
-                .sorted(Comparator.comparing((Location each) -> FullSnapshot.of(each).isEmpty()).thenComparing(each -> !each.name().equals(Chain.ORIGIN)))
+                .sorted(Comparator.comparing(
+                                (Location each) -> FullSnapshot.of(each).isEmpty())
+                        .thenComparing(each -> !each.name().equals(Chain.ORIGIN)))
                 .toList()) {
             file.delete();
         }
-        Overwrites.versionOf(chain.parent().resolve(MemberDirectory.LATEST_CHAIN), chain.name()).delete();
+        Overwrites.versionOf(chain.parent().resolve(MemberDirectory.LATEST_CHAIN), chain.name())
+                .delete();
         chain.delete();
     }
 
@@ -124,17 +135,23 @@ final class Retention {
                 .forEach(obsolete::add);
 
         List<Location> heads = Overwrites.versions(Chain.HEAD, files);
-String keptHead = Overwrites.versionOf(span.directory().resolve(Chain.HEAD), Increment.number(kept.get(0).sequence())).name();
-heads.stream().limit(Math.max(0, heads.size() - 1)).filter(head -> head.name().compareTo(keptHead) < 0).forEach(obsolete::add);
+        String keptHead = Overwrites.versionOf(
+                        span.directory().resolve(Chain.HEAD),
+                        Increment.number(kept.get(0).sequence()))
+                .name();
+        heads.stream()
+                .limit(Math.max(0, heads.size() - 1))
+                .filter(head -> head.name().compareTo(keptHead) < 0)
+                .forEach(obsolete::add);
 
-if (obsolete.isEmpty() && replaced.isEmpty()) {
-return;
-}
-try {
-if (!base.file().equals(verifiedBase)) {
-base.verify(Progress.none());
-verifiedBase = base.file();
-}
+        if (obsolete.isEmpty() && replaced.isEmpty()) {
+            return;
+        }
+        try {
+            if (!base.file().equals(verifiedBase)) {
+                base.verify(Progress.none());
+                verifiedBase = base.file();
+            }
             for (Increment increment : kept) {
                 if (increment.start().index() > replacedIndex) {
                     break;
@@ -144,8 +161,8 @@ verifiedBase = base.file();
         } catch (IOException corrupt) {
             StoreUnavailableException.propagate(corrupt);
             throw new CorruptException(base.file(), corrupt);
-}
-beforeDeleting.accept(own);
+        }
+        beforeDeleting.accept(own);
         for (Location chain : replaced) {
             deleteChain(chain);
         }

@@ -70,29 +70,29 @@ final class SnapshotCopy implements AutoCloseable {
     }
 
     boolean isClosed() {
-return closed;
-}
+        return closed;
+    }
 
-void requireOpen() throws IOException {
-if (closed) {
-throw new IOException("the snapshot was canceled because the storage made no progress");
-}
-}
+    void requireOpen() throws IOException {
+        if (closed) {
+            throw new IOException("the snapshot was canceled because the storage made no progress");
+        }
+    }
 
-/** An open copy keeps deleted data on the member's disk. Returns false if it is closed already, or being read. */
-boolean tryClose() {
-if (closed || !lock.tryLock()) {
-return false;
-}
-try {
-close();
-return true;
-} finally {
-lock.unlock();
-}
-}
+    /** An open copy keeps deleted data on the member's disk. Returns false if it is closed already, or being read. */
+    boolean tryClose() {
+        if (closed || !lock.tryLock()) {
+            return false;
+        }
+        try {
+            close();
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
 
-@Override
+    @Override
     public void close() {
         lock.lock();
         try {

@@ -25,7 +25,7 @@ final class SnapshotLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotLoop.class);
     private static final long POLL_MILLIS = 100;
     private static final Duration STALL = Duration.ofMinutes(1);
-private static final int MAX_STALL_DOUBLINGS = 5;
+    private static final int MAX_STALL_DOUBLINGS = 5;
 
     private final BackupConfig config;
     private final MemberDirectory directory;
@@ -35,10 +35,10 @@ private static final int MAX_STALL_DOUBLINGS = 5;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Backoff backoff = new Backoff();
     private final Activity activity = new Activity();
-private final AtomicInteger stalls = new AtomicInteger();
-private final Upkeep upkeep;
-private volatile @Nullable SnapshotCopy copy;
-private volatile boolean failing;
+    private final AtomicInteger stalls = new AtomicInteger();
+    private final Upkeep upkeep;
+    private volatile @Nullable SnapshotCopy copy;
+    private volatile boolean failing;
 
     SnapshotLoop(
             BackupConfig config,
@@ -51,7 +51,7 @@ private volatile boolean failing;
         this.state = state;
         this.increments = increments;
         this.clock = clock;
-this.upkeep = new Upkeep(config, directory, increments::chain, clock);
+        this.upkeep = new Upkeep(config, directory, increments::chain, clock);
         // Taken before Raft replays its log, so that a new chain includes the replayed entries.
         this.copy = new SnapshotCopy(state);
     }
@@ -61,64 +61,68 @@ this.upkeep = new Upkeep(config, directory, increments::chain, clock);
     }
 
     Activity activity() {
-return activity;
-}
+        return activity;
+    }
 
-Upkeep upkeep() {
-return upkeep;
-}
+    Upkeep upkeep() {
+        return upkeep;
+    }
 
-boolean isFailing() {
-return failing;
-}
+    boolean isFailing() {
+        return failing;
+    }
 
-/** A long fsync shows no progress, so each cancellation doubles the timeout. */
-void releaseIfStalled() {
-if (activity.isIdleFor(STALL.multipliedBy(1L << Math.min(MAX_STALL_DOUBLINGS, stalls.get()))) && release()) {
-stalls.incrementAndGet();
-failing = true;
-}
-}
-
-boolean release() {
-SnapshotCopy open = copy;
-return open != null && open.tryClose();
-}
-
-@Override
-public void run() {
-    Location served = null;
-    long snapshotDue = System.nanoTime();
-    boolean stopping = false;
-    while (!stopping) {
-        stopping = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
-        OpenChain chain = increments.chain();
-        // A chain can start in the middle of a batch, which the snapshot must include.
-        if (chain != null && chain.writtenIndex() >= 0 && state.appliedIndex() >= chain.start().index()) {
-            boolean first = !chain.directory().equals(served);
-            boolean resumed = first && chain.resumedAfter() != null;
-            if (first || System.nanoTime() - snapshotDue >= 0 || !(failing || chain.isRestorable())) {
-                served = chain.directory();
-                state.setBackupLineage(chain.lineage().id());
-                long pause = resumed && !stopping ? reuseSnapshot(chain) : 0;
-                if (resumed && stopped.getCount() == 0) {
-                    return;
-                }
-                failing = pause <= 0 && !snapshot(chain);
-                if (pause <= 0) {
-                    pause = failing ? backoff.nextNanos() : config.snapshotInterval().toNanos();
-                }
-                snapshotDue = System.nanoTime() + pause;
-                upkeep.runSoon();
-            }
-        }
-        if (stopped.getCount() > 0 && !increments.isResuming()) {
-            upkeep.runIfDue();
+    /** A long fsync shows no progress, so each cancellation doubles the timeout. */
+    void releaseIfStalled() {
+        if (activity.isIdleFor(STALL.multipliedBy(1L << Math.min(MAX_STALL_DOUBLINGS, stalls.get()))) && release()) {
+            stalls.incrementAndGet();
+            failing = true;
         }
     }
-}
 
-/** Verifies a resumed chain from its latest snapshot on. Returns the nanoseconds until the next one is due. */
+    boolean release() {
+        SnapshotCopy open = copy;
+        return open != null && open.tryClose();
+    }
+
+    @Override
+    public void run() {
+        Location served = null;
+        long snapshotDue = System.nanoTime();
+        boolean stopping = false;
+        while (!stopping) {
+            stopping = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
+            OpenChain chain = increments.chain();
+            // A chain can start in the middle of a batch, which the snapshot must include.
+            if (chain != null
+                    && chain.writtenIndex() >= 0
+                    && state.appliedIndex() >= chain.start().index()) {
+                boolean first = !chain.directory().equals(served);
+                boolean resumed = first && chain.resumedAfter() != null;
+                if (first || System.nanoTime() - snapshotDue >= 0 || !(failing || chain.isRestorable())) {
+                    served = chain.directory();
+                    state.setBackupLineage(chain.lineage().id());
+                    long pause = resumed && !stopping ? reuseSnapshot(chain) : 0;
+                    if (resumed && stopped.getCount() == 0) {
+                        return;
+                    }
+                    failing = pause <= 0 && !snapshot(chain);
+                    if (pause <= 0) {
+                        pause = failing
+                                ? backoff.nextNanos()
+                                : config.snapshotInterval().toNanos();
+                    }
+                    snapshotDue = System.nanoTime() + pause;
+                    upkeep.runSoon();
+                }
+            }
+            if (stopped.getCount() > 0 && !increments.isResuming()) {
+                upkeep.runIfDue();
+            }
+        }
+    }
+
+    /** Verifies a resumed chain from its latest snapshot on. Returns the nanoseconds until the next one is due. */
     private long reuseSnapshot(OpenChain chain) {
         release();
         copy = null;
@@ -143,9 +147,9 @@ public void run() {
                     .toNanos();
         } catch (IOException | RuntimeException failure) {
             if (!(failure instanceof StoreUnavailableException)) {
-upkeep.suspectCorruption();
-}
-LOG.warn("resumed backup needs a new snapshot dir={} error={}", chain.directory(), failure.toString());
+                upkeep.suspectCorruption();
+            }
+            LOG.warn("resumed backup needs a new snapshot dir={} error={}", chain.directory(), failure.toString());
             return 0;
         }
     }
@@ -153,8 +157,8 @@ LOG.warn("resumed backup needs a new snapshot dir={} error={}", chain.directory(
     private boolean snapshot(OpenChain chain) {
         try (SnapshotCopy source = copyFor(chain)) {
             activity.reset();
-copy = source;
-awaitIncrements(chain, source);
+            copy = source;
+            awaitIncrements(chain, source);
             directory.requireSpace(source.totalBytes());
             Location file = chain.directory().resolve(FullSnapshot.name(source.index(), clock.millis()));
             source.write(file, bytes -> {});
@@ -182,19 +186,19 @@ awaitIncrements(chain, source);
     }
 
     /** A snapshot after the last increment is not restorable, and would keep a restarted member from resuming the chain. */
-private void awaitIncrements(OpenChain chain, SnapshotCopy source) throws IOException {
-if (chain.writtenIndex() < source.index()) {
-increments.requestFlush();
-}
-while (chain.writtenIndex() < source.index()) {
-source.requireOpen();
-if (!chain.equals(increments.chain()) || stopped.getCount() == 0) {
-throw new IOException("the chain ended before the snapshot");
-}
-if (!increments.activity().isIdleFor(Duration.ofSeconds(1))) {
-activity.reset();
-}
-var unused = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
-}
-}
+    private void awaitIncrements(OpenChain chain, SnapshotCopy source) throws IOException {
+        if (chain.writtenIndex() < source.index()) {
+            increments.requestFlush();
+        }
+        while (chain.writtenIndex() < source.index()) {
+            source.requireOpen();
+            if (!chain.equals(increments.chain()) || stopped.getCount() == 0) {
+                throw new IOException("the chain ended before the snapshot");
+            }
+            if (!increments.activity().isIdleFor(Duration.ofSeconds(1))) {
+                activity.reset();
+            }
+            var unused = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
 }

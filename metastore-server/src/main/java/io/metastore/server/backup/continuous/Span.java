@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param first the position of the first snapshot
  * @param times the first and last restorable time
  */
-record Span(Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log, Position first, InSync times) {
+record Span(
+        Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log, Position first, InSync times) {
 
     static Span of(Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log) throws IOException {
         Position first = log.atIndex(snapshots.get(0).index());
@@ -58,6 +59,4 @@ record Span(Location directory, Lineage lineage, List<FullSnapshot> snapshots, L
                 .findFirst()
                 .orElseThrow();
     }
-
-    
 }

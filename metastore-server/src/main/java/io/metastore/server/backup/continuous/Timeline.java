@@ -29,7 +29,7 @@ final class Timeline {
 
     private final List<Chain> chains = new ArrayList<>();
     private Optional<Origin> origin;
-private boolean forksAtOrigin = true;
+    private boolean forksAtOrigin = true;
 
     /** The revisions between two restorable ones. */
     record Gap(long before, long after) {
@@ -60,14 +60,14 @@ private boolean forksAtOrigin = true;
         parts.sort(
                 Comparator.comparingLong(part -> part.origin.map(Origin::millis).orElse(part.firstMillis())));
         // A later part can connect two earlier ones.
-for (int before = 0; before != parts.size(); parts = merge(parts, links)) {
-before = parts.size();
-}
-return parts;
-}
+        for (int before = 0; before != parts.size(); parts = merge(parts, links)) {
+            before = parts.size();
+        }
+        return parts;
+    }
 
-private static List<Timeline> merge(List<Timeline> parts, Set<String> links) throws IOException {
-List<Timeline> timelines = new ArrayList<>();
+    private static List<Timeline> merge(List<Timeline> parts, Set<String> links) throws IOException {
+        List<Timeline> timelines = new ArrayList<>();
         for (Timeline part : parts) {
             Timeline same = part.findIn(timelines, links);
             if (same == null) {
@@ -81,91 +81,96 @@ List<Timeline> timelines = new ArrayList<>();
 
     private static List<Timeline> groupWithinMembers(List<Chain> chains) throws IOException {
         List<Timeline> parts = new ArrayList<>();
-        Map<Location, List<Chain>> members = chains.stream().filter(chain -> !chain.ranges().isEmpty())
-        .collect(Collectors.groupingBy(chain -> chain.directory().parent(), LinkedHashMap::new, Collectors.toList()));
-    for (List<Chain> ofMember : members.values()) {
-        List<Timeline> own = new ArrayList<>();
-        for (Chain chain : ofMember) {
-            // Otherwise the chain was only partly created or deleted.
-            if (chain.hasSnapshot() || chain.lineage().recorded() || chain.equals(Iterables.getLast(ofMember))) {
-                addToMember(chain, own);
+        Map<Location, List<Chain>> members = chains.stream()
+                .filter(chain -> !chain.ranges().isEmpty())
+                .collect(Collectors.groupingBy(
+                        chain -> chain.directory().parent(), LinkedHashMap::new, Collectors.toList()));
+        for (List<Chain> ofMember : members.values()) {
+            List<Timeline> own = new ArrayList<>();
+            for (Chain chain : ofMember) {
+                // Otherwise the chain was only partly created or deleted.
+                if (chain.hasSnapshot() || chain.lineage().recorded() || chain.equals(Iterables.getLast(ofMember))) {
+                    addToMember(chain, own);
+                }
+            }
+            parts.addAll(own);
+        }
+        return parts;
+    }
+
+    private static void addToMember(Chain chain, List<Timeline> parts) throws IOException {
+        Timeline next = new Timeline(chain);
+        for (Timeline part : Lists.reverse(parts)) {
+            boolean inherited = part.hasLineage(chain.lineage().id());
+            Match match = part.match(next, inherited ? MAX_CLOCK_SKEW_MILLIS : 0);
+            // Earlier releases recorded only that both chains come from one data directory.
+            boolean follows = inherited || (!chain.lineage().recorded() && part.equals(Iterables.getLast(parts)));
+            if (match == Match.SAME || (follows && match == Match.POSSIBLE)) {
+                part.add(next);
+                return;
             }
         }
-        parts.addAll(own);
+        if (!parts.isEmpty()) {
+            next.rolledBackFrom(Iterables.getLast(parts));
+        }
+        parts.add(next);
     }
-    return parts;
-}
 
-private static void addToMember(Chain chain, List<Timeline> parts) throws IOException {
-    Timeline next = new Timeline(chain);
-    for (Timeline part : Lists.reverse(parts)) {
-        boolean inherited = part.hasLineage(chain.lineage().id());
-        Match match = part.match(next, inherited ? MAX_CLOCK_SKEW_MILLIS : 0);
-        // Earlier releases recorded only that both chains come from one data directory.
-        boolean follows = inherited || (!chain.lineage().recorded() && part.equals(Iterables.getLast(parts)));
-        if (match == Match.SAME || (follows && match == Match.POSSIBLE)) {
-            part.add(next);
-            return;
+    private void rolledBackFrom(Timeline previous) throws IOException {
+        Position start = ranges().get(0).start();
+        long parent = Iterables.getLast(previous.chains).lineage().id();
+        origin = Optional.of(new Origin(start.index(), start.term(), start.revision(), start.millis(), parent));
+        Position shared = previous.atIndex(start.index());
+        forksAtOrigin = shared != null && shared.term() == start.term() && shared.agreesWith(start);
+    }
+
+    private void add(Timeline part) {
+        chains.addAll(part.chains);
+        if (origin.isEmpty()) {
+            origin = part.origin;
+            forksAtOrigin = part.forksAtOrigin;
         }
     }
-    if (!parts.isEmpty()) {
-        next.rolledBackFrom(Iterables.getLast(parts));
-    }
-    parts.add(next);
-}
 
-private void rolledBackFrom(Timeline previous) throws IOException {
-    Position start = ranges().get(0).start();
-    long parent = Iterables.getLast(previous.chains).lineage().id();
-    origin = Optional.of(new Origin(start.index(), start.term(), start.revision(), start.millis(), parent));
-    Position shared = previous.atIndex(start.index());
-    forksAtOrigin = shared != null && shared.term() == start.term() && shared.agreesWith(start);
-}
-
-private void add(Timeline part) {
-    chains.addAll(part.chains);
-    if (origin.isEmpty()) {
-        origin = part.origin;
-        forksAtOrigin = part.forksAtOrigin;
-    }
-}
-
-private @Nullable Timeline findIn(List<Timeline> earlier, Set<String> links) throws IOException {
-    Timeline possible = null;
-    for (Timeline other : earlier) {
-        Match match = match(other, MAX_CLOCK_SKEW_MILLIS);
-        if (match == Match.SAME) {
-            return other;
+    private @Nullable Timeline findIn(List<Timeline> earlier, Set<String> links) throws IOException {
+        Timeline possible = null;
+        for (Timeline other : earlier) {
+            Match match = match(other, MAX_CLOCK_SKEW_MILLIS);
+            if (match == Match.SAME) {
+                return other;
+            }
+            if (match == Match.POSSIBLE && (isLinkedTo(other, links) || isStartOf(other) || other.isStartOf(this))) {
+                possible = other;
+            }
         }
-        if (match == Match.POSSIBLE && (isLinkedTo(other, links) || isStartOf(other) || other.isStartOf(this))) {
-            possible = other;
-        }
+        return possible;
     }
-    return possible;
-}
 
-private boolean isLinkedTo(Timeline other, Set<String> links) {
-    return chains.stream().map(Chain::lineage).anyMatch(ours -> other.hasLineage(ours.id())
-            || other.chains.stream().anyMatch(theirs -> links.contains(ours.linkTo(theirs.lineage()))));
-}
+    private boolean isLinkedTo(Timeline other, Set<String> links) {
+        return chains.stream()
+                .map(Chain::lineage)
+                .anyMatch(ours -> other.hasLineage(ours.id())
+                        || other.chains.stream().anyMatch(theirs -> links.contains(ours.linkTo(theirs.lineage()))));
+    }
 
-/** Whether this member has backed up only the empty or restored state with which the other timeline began. */
-private boolean isStartOf(Timeline other) {
-    Function<Origin, List<Long>> source = each -> List.of(each.parent(), each.index(), each.term(), each.revision());
-    return end().entryId() == 0
-            && (end().index() == 0 || (origin.isPresent() && end().term() == 1))
-            && origin.map(source).equals(other.origin.map(source));
-}
+    /** Whether this member has backed up only the empty or restored state with which the other timeline began. */
+    private boolean isStartOf(Timeline other) {
+        Function<Origin, List<Long>> source =
+                each -> List.of(each.parent(), each.index(), each.term(), each.revision());
+        return end().entryId() == 0
+                && (end().index() == 0 || (origin.isPresent() && end().term() == 1))
+                && origin.map(source).equals(other.origin.map(source));
+    }
 
-boolean hasLineage(long id) {
-    return chains.stream().anyMatch(chain -> chain.lineage().id() == id);
-}
+    boolean hasLineage(long id) {
+        return chains.stream().anyMatch(chain -> chain.lineage().id() == id);
+    }
 
-boolean sharesEntryWith(Chain chain) throws IOException {
-    return !chain.ranges().isEmpty() && match(new Timeline(chain), 0) == Match.SAME;
-}
+    boolean sharesEntryWith(Chain chain) throws IOException {
+        return !chain.ranges().isEmpty() && match(new Timeline(chain), 0) == Match.SAME;
+    }
 
-private Match match(Timeline other, long skewMillis) throws IOException {
+    private Match match(Timeline other, long skewMillis) throws IOException {
         if (clusterId() != other.clusterId()) {
             return Match.DIFFERENT;
         }
@@ -226,24 +231,29 @@ private Match match(Timeline other, long skewMillis) throws IOException {
     }
 
     /** Returns the timeline that the restore or rollback names as its source. */
-Optional<Timeline> parentAmong(List<Timeline> earlier) {
-return origin.flatMap(fork -> Lists.reverse(earlier).stream().filter(other -> other.hasLineage(fork.parent())).findFirst());
-}
+    Optional<Timeline> parentAmong(List<Timeline> earlier) {
+        return origin.flatMap(fork -> Lists.reverse(earlier).stream()
+                .filter(other -> other.hasLineage(fork.parent()))
+                .findFirst());
+    }
 
-/** The last revision that this timeline is known to share with its parent, or 0. */
-long sharedRevision() {
-return forksAtOrigin ? origin.map(Origin::revision).orElse(0L) : 0;
-}
+    /** The last revision that this timeline is known to share with its parent, or 0. */
+    long sharedRevision() {
+        return forksAtOrigin ? origin.map(Origin::revision).orElse(0L) : 0;
+    }
 
-/** False for a copy that ran alongside the other timeline, even if retention has deleted that period. */
-boolean beganAfter(Timeline other) {
-long began = chains.stream().mapToLong(chain -> chain.lineage().beganMillis()).filter(millis -> millis > 0).reduce(firstMillis(), Math::min);
-return other.lastMillis() < began;
-}
+    /** False for a copy that ran alongside the other timeline, even if retention has deleted that period. */
+    boolean beganAfter(Timeline other) {
+        long began = chains.stream()
+                .mapToLong(chain -> chain.lineage().beganMillis())
+                .filter(millis -> millis > 0)
+                .reduce(firstMillis(), Math::min);
+        return other.lastMillis() < began;
+    }
 
-List<Chain> chains() {
-return chains;
-}
+    List<Chain> chains() {
+        return chains;
+    }
 
     Optional<Origin> origin() {
         return origin;

@@ -4,6 +4,7 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.ScratchEngine;
+import io.metastore.server.backup.undo.HistoryCheck;
 import io.metastore.server.backup.undo.UndoPlan;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
@@ -13,25 +14,41 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Replays a backup to find the changes of one revision in a range of keys, and the later puts to those keys. */
 record UndoPlanner(long revision, KeyRange keys, Path scratchParent, Progress progress) {
 
     /** The caller closes the plan. */
-    UndoPlan plan(History history) throws IOException {
+    UndoPlan plan(History history, HistoryCheck check) throws IOException {
         Target.Point before = history.locate(new Target.BeforeRevision(revision));
         long last = history.lastRevisionOf(before.span());
         UndoPlan plan = new UndoPlan(scratchParent, revision, last, history.clusterIdsWith(before.span()));
         try (ScratchEngine scratch = ScratchEngine.in(scratchParent);
                 Replay replay = new Replay(before.span(), before.position(), scratch, progress)) {
+            MvccStore store = replay.state().store();
+            List<KeyValue> firstChange = new ArrayList<>();
             replay.visitChanges(revision, last, (changed, deleted, change) -> {
                 Key key = Key.of(change.getKey());
                 if (changed == revision && keys.contains(key)) {
-                    plan.add(previous(replay.state().store(), key), change);
+                    KeyValue previous = read(store, key, revision - 1);
+                    plan.add(previous, change);
+                    if (firstChange.isEmpty()) {
+                        firstChange.addAll(List.of(previous, change));
+                    }
                 } else if (!deleted) {
                     plan.laterPut(key);
                 }
             });
+            if (!firstChange.isEmpty()) {
+                Key key = Key.of(firstChange.get(1).getKey());
+                check.compare(key, revision - 1, firstChange.get(0));
+                check.compare(key, revision, firstChange.get(1));
+            }
+            if (store.compactedRevision() <= last) {
+                check.compareOldKeys(last, key -> read(store, key, last));
+            }
             return plan;
         } catch (IOException | RuntimeException failure) {
             plan.close();
@@ -39,10 +56,10 @@ record UndoPlanner(long revision, KeyRange keys, Path scratchParent, Progress pr
         }
     }
 
-    private KeyValue previous(MvccStore store, Key key) {
+    private static KeyValue read(MvccStore store, Key key, long revision) {
         try {
             ByteArrayOutputStream body = new ByteArrayOutputStream();
-            store.range(RangeQuery.of(KeyRange.ofKey(key), revision - 1)).body().writeTo(body);
+            store.range(RangeQuery.of(KeyRange.ofKey(key), revision)).body().writeTo(body);
             RangeResponse found = RangeResponse.parseFrom(body.toByteArray());
             return found.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : found.getKvs(0);
         } catch (IOException failure) {

@@ -40,9 +40,9 @@ final class Upkeep {
     private final Set<Location> corrupt = new HashSet<>();
 
     /** The chain that already got a snapshot for missing files, so that a wrong listing cannot cause one after another. */
-private @Nullable OpenChain repaired;
+    private @Nullable OpenChain repaired;
 
-private boolean verifyNext;
+    private boolean verifyNext;
     private long dueNanos = System.nanoTime();
     private @Nullable Location lastOpen;
     private volatile @Nullable OpenChain checked;
@@ -53,7 +53,11 @@ private boolean verifyNext;
         void visit(Chain chain) throws IOException;
     }
 
-    Upkeep(BackupConfig config, MemberDirectory directory, Supplier<@Nullable OpenChain> openChain, InstantSource clock) {
+    Upkeep(
+            BackupConfig config,
+            MemberDirectory directory,
+            Supplier<@Nullable OpenChain> openChain,
+            InstantSource clock) {
         this.config = config;
         this.directory = directory;
         this.openChain = openChain;
@@ -87,7 +91,8 @@ private boolean verifyNext;
         if (System.nanoTime() - dueNanos < 0) {
             return;
         }
-        long pause = TimeUnit.MILLISECONDS.toNanos(Longs.constrainToRange(config.interval().toMillis() * INCREMENTS_PER_RUN, MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS));
+        long pause = TimeUnit.MILLISECONDS.toNanos(Longs.constrainToRange(
+                config.interval().toMillis() * INCREMENTS_PER_RUN, MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS));
         try {
             run(clock.millis() - config.retention().toMillis());
         } catch (IOException | RuntimeException failure) {
@@ -137,7 +142,8 @@ private boolean verifyNext;
         List<Timeline> timelines = Timeline.group(chains, Set.of());
         for (Chain chain : Lists.reverse(chains)) {
             for (Timeline timeline : timelines) {
-                if (timeline.chains().contains(chain) && (lastOpen == null || chain.directory().name().compareTo(lastOpen.name()) <= 0)) {
+                if (timeline.chains().contains(chain)
+                        && (lastOpen == null || chain.directory().name().compareTo(lastOpen.name()) <= 0)) {
                     return timeline;
                 }
             }
@@ -146,7 +152,9 @@ private boolean verifyNext;
     }
 
     private void check(OpenChain open, long writtenIndex, List<Chain> chains) throws IOException {
-        boolean reaches = chains.stream().filter(chain -> chain.directory().equals(open.directory())).anyMatch(chain -> !chain.spans().isEmpty() && chain.lastIndex() >= writtenIndex);
+        boolean reaches = chains.stream()
+                .filter(chain -> chain.directory().equals(open.directory()))
+                .anyMatch(chain -> !chain.spans().isEmpty() && chain.lastIndex() >= writtenIndex);
         if (reaches) {
             checked = open;
         } else if (open.equals(checked) || !open.equals(repaired)) {
@@ -165,10 +173,13 @@ private boolean verifyNext;
         for (Chain chain : own.chains()) {
             // The revisions before the first intact snapshot are lost too, unless retention deleted them.
             if (!chain.problems().isEmpty() && !chain.spans().isEmpty()) {
-                missing.add(Range.closedOpen(chain.ranges().get(0).start().revision(), chain.spans().get(0).first().revision()));
+                missing.add(Range.closedOpen(
+                        chain.ranges().get(0).start().revision(),
+                        chain.spans().get(0).first().revision()));
             }
         }
-        Consumer<Span> cover = span -> missing.remove(Range.closedOpen(span.first().revision(), span.last().revision() + 1));
+        Consumer<Span> cover = span -> missing.remove(
+                Range.closedOpen(span.first().revision(), span.last().revision() + 1));
         own.spans().forEach(cover);
         if (!missing.isEmpty()) {
             visitPeers(own, peer -> peer.spans().forEach(cover));

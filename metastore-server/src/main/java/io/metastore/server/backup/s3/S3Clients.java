@@ -24,16 +24,16 @@ final class S3Clients {
     private S3Clients() {}
 
     static S3Client create(S3Settings settings, Duration idleTimeout) throws IOException {
-HttpTransport transport = new HttpTransport(settings, idleTimeout);
-return DefaultProfileFiles.build(() -> build(settings, transport));
-}
+        HttpTransport transport = new HttpTransport(settings, idleTimeout);
+        return DefaultProfileFiles.build(() -> build(settings, transport));
+    }
 
-private static S3Client build(S3Settings settings, HttpTransport http) {
+    private static S3Client build(S3Settings settings, HttpTransport http) {
         S3Config config = settings.config();
         Optional<URI> endpoint = settings.s3Endpoint();
         boolean custom = endpoint.isPresent();
         Region region = config.region().isEmpty() ? defaultRegion(settings, custom) : Region.of(config.region());
-        
+
         S3ClientBuilder client = S3Client.builder()
                 .httpClient(http)
                 .region(region)

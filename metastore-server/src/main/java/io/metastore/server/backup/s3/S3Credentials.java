@@ -43,7 +43,8 @@ final class S3Credentials {
     }
 
     AwsCredentialsProvider provider() {
-        List<AwsCredentialsProvider> chain = new ArrayList<>(List.of(lazy("environment", S3Credentials::ofEnvironment)));
+        List<AwsCredentialsProvider> chain =
+                new ArrayList<>(List.of(lazy("environment", S3Credentials::ofEnvironment)));
         Optional<String> token = settings.get("aws.webIdentityTokenFile", "AWS_WEB_IDENTITY_TOKEN_FILE");
         Optional<String> role = settings.get("aws.roleArn", "AWS_ROLE_ARN");
         if (token.isPresent() && role.isPresent()) {

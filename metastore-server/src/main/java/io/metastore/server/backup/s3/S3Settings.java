@@ -18,7 +18,11 @@ import software.amazon.awssdk.profiles.ProfileFile;
 
 /** The flags, AWS variables and file contents that configure a client. Two instances are equal unless a file changed. */
 record S3Settings(
-        S3Config config, Map<String, String> environment, String credentialsText, String configText, ByteString caBytes) {
+        S3Config config,
+        Map<String, String> environment,
+        String credentialsText,
+        String configText,
+        ByteString caBytes) {
 
     static S3Settings read(S3Config config, Map<String, String> environment) throws IOException {
         String caFile = caFile(config, environment);
@@ -36,11 +40,11 @@ record S3Settings(
     }
 
     static String readText(Path file) throws IOException {
-try {
-return TextFiles.decode(Files.readAllBytes(file));
-} catch (CharacterCodingException notUnicode) {
-return Files.readString(file, StandardCharsets.ISO_8859_1); // such as a name in a comment
-}
+        try {
+            return TextFiles.decode(Files.readAllBytes(file));
+        } catch (CharacterCodingException notUnicode) {
+            return Files.readString(file, StandardCharsets.ISO_8859_1); // such as a name in a comment
+        }
     }
 
     /** Empty for the JVM's default trust. */

@@ -20,7 +20,9 @@ final class TlsSockets extends SSLSocketFactory {
 
     TlsSockets(S3Settings settings) throws IOException {
         try {
-            factory = (settings.caFile().isEmpty() ? SSLContext.getDefault() : trusting(settings.caBytes().toByteArray()))
+            factory = (settings.caFile().isEmpty()
+                            ? SSLContext.getDefault()
+                            : trusting(settings.caBytes().toByteArray()))
                     .getSocketFactory();
         } catch (GeneralSecurityException unusable) {
             throw new IOException(
@@ -34,7 +36,7 @@ final class TlsSockets extends SSLSocketFactory {
         for (Certificate certificate : Pem.certificates(pem)) {
             store.setCertificateEntry("ca" + store.size(), certificate);
         }
-        
+
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(store);
         SSLContext context = SSLContext.getInstance("TLS");

@@ -50,6 +50,7 @@ public final class Undo {
 
     private final CommandClient client;
     private final GuardedTxns txns;
+    private final HistoryCheck history;
     private final boolean apply;
     private final PrintStream out;
     private final Progress progress;
@@ -62,6 +63,7 @@ public final class Undo {
             throws IOException {
         this.client = client;
         this.txns = new GuardedTxns(client);
+        this.history = new HistoryCheck(client);
         this.apply = apply;
         this.out = out;
         this.progress = progress;
@@ -69,7 +71,12 @@ public final class Undo {
         txns.send(TxnRequest.getDefaultInstance());
     }
 
-    /** Refuses a cluster ID that the backup does not know, unless {@code anyCluster} is set. */
+    /** The planner must feed this check before {@link #run}. */
+    public HistoryCheck historyCheck() {
+        return history;
+    }
+
+    /** Refuses a cluster ID or history that the backup does not know, unless {@code anyCluster} is set. */
     public void run(UndoPlan plan, boolean anyCluster) throws IOException {
         try (Cursor steps = plan.steps()) {
             if (!steps.next()) {
@@ -85,6 +92,9 @@ public final class Undo {
                             .build())
                     .getHeader();
             requireSameCluster(plan, live, anyCluster);
+            if (!anyCluster) {
+                history.requireSame(warnings);
+            }
             readLaterPuts(plan, live.getRevision());
         }
         runSteps(plan);

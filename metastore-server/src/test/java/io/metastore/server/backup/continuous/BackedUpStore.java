@@ -47,13 +47,13 @@ final class BackedUpStore implements AutoCloseable {
     final KvEngine engine;
     final StateMachine state;
     MemberDirectory directory;
-BackupConfig config;
+    BackupConfig config;
     final Path data;
     private final List<Thread> threads = new ArrayList<>();
     /** The Raft log. */
-final Map<Long, CommittedEntry> log = new ConcurrentHashMap<>();
+    final Map<Long, CommittedEntry> log = new ConcurrentHashMap<>();
 
-ContinuousBackup backup;
+    ContinuousBackup backup;
     private long sequence;
 
     /** @param history stores with the same value apply the same entries */
@@ -102,7 +102,7 @@ ContinuousBackup backup;
                 factory,
                 () -> Instant.ofEpochMilli(millis.get()),
                 () -> false);
-backup.readLogFrom(index -> Optional.ofNullable(log.get(index)));
+        backup.readLogFrom(index -> Optional.ofNullable(log.get(index)));
     }
 
     /** Stops the backup. Unlike a member, waits for the backup threads without a timeout. */
@@ -168,7 +168,7 @@ backup.readLogFrom(index -> Optional.ofNullable(log.get(index)));
         }
         ByteBuffer entry = ByteBuffer.wrap(CommandCodec.encode(1, sequence++, List.of(commands)));
         log.put(index, new CommittedEntry(index, 1, entry, null));
-if (backup != null) {
+        if (backup != null) {
             backup.listener().applied(index, 1, entry);
         }
         state.commit(index, 1);
@@ -193,21 +193,22 @@ if (backup != null) {
     }
 
     /** Applies the retention twice, because a run that finds corruption deletes nothing. */
-void prune(long cutoffMillis) throws IOException {
-Upkeep upkeep = new Upkeep(config, directory, () -> null, InstantSource.system());
-upkeep.run(cutoffMillis);
-upkeep.run(cutoffMillis);
-}
+    void prune(long cutoffMillis) throws IOException {
+        Upkeep upkeep = new Upkeep(config, directory, () -> null, InstantSource.system());
+        upkeep.run(cutoffMillis);
+        upkeep.run(cutoffMillis);
+    }
 
-/** Reads a gauge once the member has checked its files. */
-double gauge(String name) {
-Metrics metrics = new Metrics();
-backup.bindTo(metrics);
-Eventually.await(BOUND, () -> "a restorable backup", () -> metrics.gaugeValue("metastore_backup_restorable") == 1);
-return metrics.gaugeValue("metastore_backup_" + name);
-}
+    /** Reads a gauge once the member has checked its files. */
+    double gauge(String name) {
+        Metrics metrics = new Metrics();
+        backup.bindTo(metrics);
+        Eventually.await(
+                BOUND, () -> "a restorable backup", () -> metrics.gaugeValue("metastore_backup_restorable") == 1);
+        return metrics.gaugeValue("metastore_backup_" + name);
+    }
 
-Path chain() throws IOException {
+    Path chain() throws IOException {
         List<Location> chains = directory.chains();
         return path(chains.get(chains.size() - 1));
     }

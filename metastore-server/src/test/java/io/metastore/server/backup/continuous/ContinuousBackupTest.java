@@ -189,11 +189,11 @@ class ContinuousBackupTest {
         store.putEach("c");
 
         store.stopBackup();
-store.prune(second - 1);
+        store.prune(second - 1);
         assertThat(restored(1)).contains("0 keys");
 
         store.stopBackup();
-store.prune(Long.MAX_VALUE);
+        store.prune(Long.MAX_VALUE);
         assertThatThrownBy(() -> restored(1)).hasMessageEndingWith("first restorable revision is 2");
         assertThat(restored(4)).contains("3 keys");
     }
@@ -321,7 +321,7 @@ store.prune(Long.MAX_VALUE);
         store.putEach("a");
         store.stopBackup();
         store.log.clear();
-Files.write(store.data.resolve("backup-position"), new byte[3]);
+        Files.write(store.data.resolve("backup-position"), new byte[3]);
         store.startBackup();
         store.putEach("b");
 
@@ -377,12 +377,12 @@ Files.write(store.data.resolve("backup-position"), new byte[3]);
                 () -> "a second snapshot",
                 () -> snapshots().size() == 2);
         store.putEach("c");
-assertThat(restored(4)).contains("3 keys");
-assertThat(store.gauge("gaps")).isEqualTo(fault.equals("age") ? 0 : 1);
-}
+        assertThat(restored(4)).contains("3 keys");
+        assertThat(store.gauge("gaps")).isEqualTo(fault.equals("age") ? 0 : 1);
+    }
 
-@Test
-void leavesAChainThatAnotherWriterExtends() throws IOException {
+    @Test
+    void leavesAChainThatAnotherWriterExtends() throws IOException {
         store.putEach("a");
         Path last = store.incrementOf(2);
         Path foreign =
@@ -399,10 +399,10 @@ void leavesAChainThatAnotherWriterExtends() throws IOException {
         Path old = store.chain();
         store.stopBackup();
         store.apply(put("b", 0), put("c", 0), put("d", 0));
-store.log.clear();
-store.startBackup();
-store.awaitBackup();
-assertThat(store.gauge("gaps")).isOne();
+        store.log.clear();
+        store.startBackup();
+        store.awaitBackup();
+        assertThat(store.gauge("gaps")).isOne();
         store.stopBackup();
 
         Run verify = run("verify");
@@ -414,145 +414,153 @@ assertThat(store.gauge("gaps")).isOne();
     }
 
     @ParameterizedTest
-@CsvSource({"restart", "overflow"})
-void recoversMissedEntriesFromTheRaftLog(String cause) throws IOException {
-    store.putEach("a");
-    if (cause.equals("restart")) {
+    @CsvSource({"restart", "overflow"})
+    void recoversMissedEntriesFromTheRaftLog(String cause) throws IOException {
+        store.putEach("a");
+        if (cause.equals("restart")) {
+            store.stopBackup();
+            store.apply(put("a", 0), put("b", 0));
+        } else {
+            unmountAndWrite();
+        }
+        store.apply(put("k".repeat(1 << 20), 0)); // fills the buffer
+        store.apply(grant(1));
+        store.apply(put("c", 1), put("d", 0));
+        long missedTime = store.millis.get();
+        store.apply(grant(2));
+        store.apply(new Command.RevokeExpired(List.of(1L, 2L), 1));
+        store.apply(put("e", 0));
+        store.apply(grant(3));
+        if (cause.equals("restart")) {
+            store.startBackup();
+        } else {
+            Files.move(scratch.resolve("unmounted"), scratch.resolve("volume"));
+        }
+        store.awaitBackup();
+        store.putEach("f");
+
+        assertThat(snapshots()).hasSize(1);
+        assertThat(store.gauge("gaps")).isZero();
+        assertThat(run("verify").exitCode()).isZero();
+        assertThat(restored(5)).contains("revision 5, 3 keys, leases [1]");
+        assertThat(restored(6)).contains("revision 6, 4 keys, leases [1]");
+        assertThat(restored(7)).contains("revision 7, 5 keys, leases [1, 2]");
+        assertThat(restored(8)).contains("revision 8, 4 keys, leases []");
+        assertThat(restored(9)).contains("revision 9, 5 keys, leases [3]");
+        assertThat(restored(10)).contains("revision 10, 6 keys");
+        assertThat(run("deletes").output()).containsPattern("\n8 +\\S+ +1 +c");
+        assertThatThrownBy(() -> restored(new Target.AtTime(missedTime))).hasMessageContaining("not restorable");
+    }
+
+    @Test
+    void gapThatAPeerCoversIsNotCounted() throws IOException {
+        try (BackedUpStore peer = new BackedUpStore(root, scratch, 1)) {
+            peer.putEach("a", "b", "c", "d");
+        }
+        store.putEach("a");
         store.stopBackup();
-        store.apply(put("a", 0), put("b", 0));
-    } else {
-        unmountAndWrite();
-    }
-    store.apply(put("k".repeat(1 << 20), 0)); // fills the buffer
-    store.apply(grant(1));
-    store.apply(put("c", 1), put("d", 0));
-    long missedTime = store.millis.get();
-    store.apply(grant(2));
-    store.apply(new Command.RevokeExpired(List.of(1L, 2L), 1));
-    store.apply(put("e", 0));
-    store.apply(grant(3));
-    if (cause.equals("restart")) {
+        Stream.of("b", "c", "d").forEach(key -> store.apply(put(key, 0)));
+        store.log.remove(2L);
         store.startBackup();
-    } else {
-        Files.move(scratch.resolve("unmounted"), scratch.resolve("volume"));
+        store.awaitBackup();
+
+        assertThat(store.directory.chains()).hasSize(2);
+        assertThat(store.gauge("gaps")).isZero();
     }
-    store.awaitBackup();
-    store.putEach("f");
 
-    assertThat(snapshots()).hasSize(1);
-    assertThat(store.gauge("gaps")).isZero();
-    assertThat(run("verify").exitCode()).isZero();
-    assertThat(restored(5)).contains("revision 5, 3 keys, leases [1]");
-    assertThat(restored(6)).contains("revision 6, 4 keys, leases [1]");
-    assertThat(restored(7)).contains("revision 7, 5 keys, leases [1, 2]");
-    assertThat(restored(8)).contains("revision 8, 4 keys, leases []");
-    assertThat(restored(9)).contains("revision 9, 5 keys, leases [3]");
-    assertThat(restored(10)).contains("revision 10, 6 keys");
-    assertThat(run("deletes").output()).containsPattern("\n8 +\\S+ +1 +c");
-    assertThatThrownBy(() -> restored(new Target.AtTime(missedTime))).hasMessageContaining("not restorable");
-}
-
-@Test
-void gapThatAPeerCoversIsNotCounted() throws IOException {
-    try (BackedUpStore peer = new BackedUpStore(root, scratch, 1)) {
-        peer.putEach("a", "b", "c", "d");
+    @Test
+    void ageSurvivesARestart() throws IOException {
+        new BackupAge(scratch)
+                .restorableAt(System.nanoTime() - Duration.ofHours(2).toNanos());
+        assertThat(new BackupAge(scratch).get()).isGreaterThan(Duration.ofHours(1));
     }
-    store.putEach("a");
-    store.stopBackup();
-    Stream.of("b", "c", "d").forEach(key -> store.apply(put(key, 0)));
-    store.log.remove(2L);
-    store.startBackup();
-    store.awaitBackup();
 
-    assertThat(store.directory.chains()).hasSize(2);
-    assertThat(store.gauge("gaps")).isZero();
-}
+    @Test
+    void rollbackThatRanWithoutBackupNeitherExtendsNorPrunesTheOldHistory() throws IOException {
+        Path copy = store.copyData(scratch.resolve("copy"));
+        store.putEach("a", "b");
+        store = store.restartWithoutBackup(2, copy);
+        Stream.of("x", "x", "x", "x").forEach(key -> store.apply(put(key, 0)));
+        store.startBackup();
+        store.awaitBackup();
+        store.stopBackup();
+        store.prune(Long.MAX_VALUE);
 
-@Test
-void ageSurvivesARestart() throws IOException {
-    new BackupAge(scratch).restorableAt(System.nanoTime() - Duration.ofHours(2).toNanos());
-    assertThat(new BackupAge(scratch).get()).isGreaterThan(Duration.ofHours(1));
-}
+        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 1 keys");
+        assertThatThrownBy(() -> restored(3)).hasMessageContaining("--timeline=1");
+        assertThat(restored(Optional.empty(), 1)).contains("revision 3, 2 keys");
+    }
 
-@Test
-void rollbackThatRanWithoutBackupNeitherExtendsNorPrunesTheOldHistory() throws IOException {
-    Path copy = store.copyData(scratch.resolve("copy"));
-    store.putEach("a", "b");
-    store = store.restartWithoutBackup(2, copy);
-    Stream.of("x", "x", "x", "x").forEach(key -> store.apply(put(key, 0)));
-    store.startBackup();
-    store.awaitBackup();
-    store.stopBackup();
-    store.prune(Long.MAX_VALUE);
-
-    assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 1 keys");
-    assertThatThrownBy(() -> restored(3)).hasMessageContaining("--timeline=1");
-    assertThat(restored(Optional.empty(), 1)).contains("revision 3, 2 keys");
-}
-
-@ParameterizedTest
-@CsvSource({"true", "false"})
-void everyCommandAsksBesideAnotherClusterWithTheSameIdAndPositions(boolean restored) throws IOException {
-    store.putEach("a", "b");
-    store.stopBackup();
-    try (BackedUpStore other = new BackedUpStore(restored ? scratch.resolve("elsewhere") : root, scratch, new MemoryEngine())) {
-        other.millis.set(store.millis.get());
-        Stream.of("x", "x", "x").limit(restored ? 2 : 3).forEach(key -> other.apply(put(key, 0)));
-        other.startBackup();
-        other.awaitBackup();
-        if (restored) {
-            try (BackedUpStore successor = store.successor(3, other.snapshot())) {
-                successor.putEach("y");
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void everyCommandAsksBesideAnotherClusterWithTheSameIdAndPositions(boolean restored) throws IOException {
+        store.putEach("a", "b");
+        store.stopBackup();
+        try (BackedUpStore other =
+                new BackedUpStore(restored ? scratch.resolve("elsewhere") : root, scratch, new MemoryEngine())) {
+            other.millis.set(store.millis.get());
+            Stream.of("x", "x", "x").limit(restored ? 2 : 3).forEach(key -> other.apply(put(key, 0)));
+            other.startBackup();
+            other.awaitBackup();
+            if (restored) {
+                try (BackedUpStore successor = store.successor(3, other.snapshot())) {
+                    successor.putEach("y");
+                }
             }
         }
+
+        for (Run run : List.of(
+                run("verify"),
+                run("deletes"),
+                run("export", "--output=" + scratch.resolve("out")),
+                run("restore", "--to-revision=2", "--data-dir=" + scratch.resolve("out")))) {
+            assertThat(run.exitCode()).isEqualTo(1);
+            assertThat(run.output()).contains("--timeline=1", "--timeline=2");
+        }
+        flip(store.incrementOf(2), 60);
+        assertThat(run("verify", "--timeline=1").exitCode()).isOne();
+        assertThat(run("verify", "--timeline=2").exitCode()).isZero();
     }
 
-    for (Run run : List.of(run("verify"), run("deletes"), run("export", "--output=" + scratch.resolve("out")), run("restore", "--to-revision=2", "--data-dir=" + scratch.resolve("out")))) {
-        assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.output()).contains("--timeline=1", "--timeline=2");
+    @Test
+    void asksAfterARestoreThatAnEarlierReleaseRecorded() throws IOException {
+        store.putEach("a", "b");
+        continueFrom(2, 2);
+        store.putEach("x");
+        new Marker(Map.of("index", 1L, "term", 1L, "revision", 2L, "time", store.millis.get()))
+                .write(Location.of(store.chain().resolve(Chain.ORIGIN)));
+
+        assertThatThrownBy(() -> restored(3)).hasMessageContainingAll("--timeline=1", "--timeline=2");
+        assertThat(restored(Optional.empty(), 2)).contains("revision 3, 2 keys");
     }
-    flip(store.incrementOf(2), 60);
-    assertThat(run("verify", "--timeline=1").exitCode()).isOne();
-    assertThat(run("verify", "--timeline=2").exitCode()).isZero();
-}
 
-@Test
-void asksAfterARestoreThatAnEarlierReleaseRecorded() throws IOException {
-    store.putEach("a", "b");
-    continueFrom(2, 2);
-    store.putEach("x");
-    new Marker(Map.of("index", 1L, "term", 1L, "revision", 2L, "time", store.millis.get())).write(Location.of(store.chain().resolve(Chain.ORIGIN)));
-
-    assertThatThrownBy(() -> restored(3)).hasMessageContainingAll("--timeline=1", "--timeline=2");
-    assertThat(restored(Optional.empty(), 2)).contains("revision 3, 2 keys");
-}
-
-@Test
-void copyThatRanAlongsideNeverReplacesItsSource() throws IOException {
-    store.putEach("a");
-    try (BackedUpStore copy = store.successor(2, store.snapshot())) {
-        copy.putEach("x");
-        store.millis.set(copy.millis.get());
-        store.awaitBackup();
-        copy.putEach("y", "z", "z");
-        copy.snapshot();
-        copy.stopBackup();
-        copy.prune(Long.MAX_VALUE);
+    @Test
+    void copyThatRanAlongsideNeverReplacesItsSource() throws IOException {
+        store.putEach("a");
+        try (BackedUpStore copy = store.successor(2, store.snapshot())) {
+            copy.putEach("x");
+            store.millis.set(copy.millis.get());
+            store.awaitBackup();
+            copy.putEach("y", "z", "z");
+            copy.snapshot();
+            copy.stopBackup();
+            copy.prune(Long.MAX_VALUE);
+        }
+        assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
+                .hasMessageContaining("different clusters");
     }
-    assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT)).hasMessageContaining("different clusters");
-}
 
-@Test
-void ignoresABackupNestedInTheDirectory() throws IOException {
-    store.putEach("a");
-    try (BackedUpStore nested = new BackedUpStore(root.resolve("events"), scratch, 2)) {
-        nested.putEach("x", "y");
+    @Test
+    void ignoresABackupNestedInTheDirectory() throws IOException {
+        store.putEach("a");
+        try (BackedUpStore nested = new BackedUpStore(root.resolve("events"), scratch, 2)) {
+            nested.putEach("x", "y");
+        }
+        assertThat(run("verify").exitCode()).isZero();
+        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 2, 1 keys");
     }
-    assertThat(run("verify").exitCode()).isZero();
-    assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 2, 1 keys");
-}
 
-@Test
+    @Test
     void followsTheCurrentTimelineThroughTwoRestores() throws IOException {
         store.putEach("a", "b", "c", "d", "e", "f");
         long abandonedTime = store.millis.get() - 1000;
@@ -617,7 +625,7 @@ void ignoresABackupNestedInTheDirectory() throws IOException {
         store.putEach("a", "b", "c", "d");
         store.snapshot();
         store.stopBackup();
-store.prune(Long.MAX_VALUE);
+        store.prune(Long.MAX_VALUE);
 
         assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 4 keys");
     }
@@ -664,10 +672,10 @@ store.prune(Long.MAX_VALUE);
 
     private void continueFrom(long revision, long history) throws IOException {
         store.close();
-Path shared = root;
-root = path(store.directory.path());
-restored(revision);
-root = shared;
+        Path shared = root;
+        root = path(store.directory.path());
+        restored(revision);
+        root = shared;
         store = store.successor(history, scratch.resolve("export.db"));
     }
 
@@ -721,8 +729,7 @@ root = shared;
     void stalledSnapshotReleasesTheStateAndLeavesNoFile() throws IOException {
         Path directory = Files.createDirectory(scratch.resolve("stalled"));
         try (SnapshotCopy copy = new SnapshotCopy(store.state)) {
-            assertThatThrownBy(() -> copy.write(
-                            Location.of(directory.resolve("a.db")), bytes -> copy.tryClose()))
+            assertThatThrownBy(() -> copy.write(Location.of(directory.resolve("a.db")), bytes -> copy.tryClose()))
                     .hasMessageContaining("canceled");
             Eventually.await(BackedUpStore.BOUND, () -> "no open backup", () -> store.state.openBackups() == 0);
         }

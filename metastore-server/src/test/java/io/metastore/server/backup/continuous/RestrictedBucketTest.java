@@ -58,7 +58,11 @@ class RestrictedBucketTest {
                 s3.objects.put(key, exchange.getRequestBody().readAllBytes());
                 return 500;
             }
-            return put && policy.endsWith("Match") && !exchange.getRequestHeaders().containsKey("If-None-Match") ? 403 : 0;
+            return put
+                            && policy.endsWith("Match")
+                            && !exchange.getRequestHeaders().containsKey("If-None-Match")
+                    ? 403
+                    : 0;
         };
         for (String key : List.of("first-key", "last-key")) {
             start();
@@ -70,7 +74,10 @@ class RestrictedBucketTest {
         assertThat(s3.objects.keySet()).filteredOn(key -> key.endsWith(".db")).hasSize(1);
         assertThat(latestRevision()).isEqualTo(3);
 
-        String tail = s3.objects.keySet().stream().filter(key -> new String(s3.objects.get(key), StandardCharsets.ISO_8859_1).contains("last-key")).findFirst().orElseThrow();
+        String tail = s3.objects.keySet().stream()
+                .filter(key -> new String(s3.objects.get(key), StandardCharsets.ISO_8859_1).contains("last-key"))
+                .findFirst()
+                .orElseThrow();
         s3.objects.tailMap(tail).keySet().removeIf(key -> key.endsWith(".inc"));
         assertThatThrownBy(this::latestRevision).hasMessageContaining("accept the loss");
     }

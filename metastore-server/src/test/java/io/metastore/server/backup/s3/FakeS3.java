@@ -74,7 +74,11 @@ public final class FakeS3 implements AutoCloseable {
 
     /** Opens the prefix {@code p}, with the given variables instead of the real ones. Needs {@link IsolatedSdk}. */
     public BackupStorage open(Duration idleTimeout, Map<String, String> environment) {
-        return new S3Storage(new S3Config("bucket", "p", endpoint(), "us-east-1", "auto", "", "", ""), Duration.ZERO, idleTimeout, environment);
+        return new S3Storage(
+                new S3Config("bucket", "p", endpoint(), "us-east-1", "auto", "", "", ""),
+                Duration.ZERO,
+                idleTimeout,
+                environment);
     }
 
     private void serve(HttpExchange exchange) throws IOException, InterruptedException {
@@ -107,9 +111,11 @@ public final class FakeS3 implements AutoCloseable {
     }
 
     private static Map<String, String> query(HttpExchange exchange) {
-        return Stream.of(Objects.toString(exchange.getRequestURI().getRawQuery(), "").split("&"))
+        return Stream.of(Objects.toString(exchange.getRequestURI().getRawQuery(), "")
+                        .split("&"))
                 .map(pair -> pair.split("=", 2))
-                .collect(Collectors.toMap(pair -> pair[0], pair -> URLDecoder.decode(pair[pair.length - 1], StandardCharsets.UTF_8)));
+                .collect(Collectors.toMap(
+                        pair -> pair[0], pair -> URLDecoder.decode(pair[pair.length - 1], StandardCharsets.UTF_8)));
     }
 
     private void assumeRole(HttpExchange exchange, String form) throws IOException {
@@ -117,11 +123,13 @@ public final class FakeS3 implements AutoCloseable {
         reply(exchange, 200, """
                 <Response><%1$sResult><Credentials><AccessKeyId>%1$s</AccessKeyId><SecretAccessKey>s</SecretAccessKey>
                 <SessionToken>t</SessionToken><Expiration>%2$s</Expiration></Credentials></%1$sResult></Response>
-                """.formatted(form.replaceAll(".*Action=(\\w+).*", "$1"), Instant.now().plus(Duration.ofHours(1))));
+                """.formatted(
+                form.replaceAll(".*Action=(\\w+).*", "$1"), Instant.now().plus(Duration.ofHours(1))));
     }
 
     private void upload(String method, String key, Map<String, String> query, byte[] body) {
-        Map<Integer, ByteString> parts = uploads.computeIfAbsent(query.get("uploadId"), id -> new ConcurrentSkipListMap<>());
+        Map<Integer, ByteString> parts =
+                uploads.computeIfAbsent(query.get("uploadId"), id -> new ConcurrentSkipListMap<>());
         if (method.equals("PUT")) {
             parts.put(Integer.valueOf(query.get("partNumber")), ByteString.copyFrom(body));
         } else if (method.equals("POST")) {
@@ -134,8 +142,10 @@ public final class FakeS3 implements AutoCloseable {
                 .map(object -> {
                     int slash = object.getKey().indexOf('/', prefix.length());
                     return slash < 0
-                            ? "<Contents><Key>%s</Key><Size>%s</Size></Contents>".formatted(object.getKey(), object.getValue().length)
-                            : "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>".formatted(object.getKey().substring(0, slash + 1));
+                            ? "<Contents><Key>%s</Key><Size>%s</Size></Contents>"
+                                    .formatted(object.getKey(), object.getValue().length)
+                            : "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>"
+                                    .formatted(object.getKey().substring(0, slash + 1));
                 })
                 .distinct()
                 .collect(Collectors.joining("", "<Result>", "</Result>"));
@@ -146,7 +156,8 @@ public final class FakeS3 implements AutoCloseable {
             fail(exchange, 404, "NoSuchKey");
             return;
         }
-        String[] range = Objects.toString(exchange.getRequestHeaders().getFirst("Range"), "bytes=0-").split("[=-]", -1);
+        String[] range = Objects.toString(exchange.getRequestHeaders().getFirst("Range"), "bytes=0-")
+                .split("[=-]", -1);
         int end = range[2].isEmpty() ? object.length : Integer.parseInt(range[2]) + 1;
         reply(exchange, 200, Arrays.copyOfRange(object, Integer.parseInt(range[1]), end));
     }

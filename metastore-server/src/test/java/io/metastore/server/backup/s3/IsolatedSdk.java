@@ -14,8 +14,13 @@ public final class IsolatedSdk implements AutoCloseable {
     public IsolatedSdk(Path directory) throws IOException {
         credentials = Files.writeString(directory.resolve("credentials"), keys("default", "test"));
         config = directory.resolve("config");
-        properties = Map.of("aws.disableEc2Metadata", "true",
-                "aws.sharedCredentialsFile", credentials.toString(), "aws.configFile", config.toString());
+        properties = Map.of(
+                "aws.disableEc2Metadata",
+                "true",
+                "aws.sharedCredentialsFile",
+                credentials.toString(),
+                "aws.configFile",
+                config.toString());
         properties.forEach(System::setProperty);
     }
 

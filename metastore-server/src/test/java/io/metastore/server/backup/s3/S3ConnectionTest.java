@@ -60,7 +60,11 @@ class S3ConnectionTest {
         sdk = new IsolatedSdk(directory);
         ca = new TestCa(directory, "store");
         TestCa.Issued issued = ca.issue("s3");
-        s3 = new FakeS3(((JdkSslContext) SslContextBuilder.forServer(issued.certificate().toFile(), issued.key().toFile()).sslProvider(SslProvider.JDK).build()).context());
+        s3 = new FakeS3(((JdkSslContext) SslContextBuilder.forServer(
+                                issued.certificate().toFile(), issued.key().toFile())
+                        .sslProvider(SslProvider.JDK)
+                        .build())
+                .context());
         environment.put("AWS_CA_BUNDLE", ca.certificate().toString());
         environment.put("AWS_ENDPOINT_URL", s3.endpoint());
         storage = s3.open(HttpTransport.IDLE_TIMEOUT, environment);
@@ -169,7 +173,8 @@ class S3ConnectionTest {
     @ParameterizedTest
     @CsvSource({"false,set AWS_ENDPOINT_URL_STS", "true,307"})
     void neverSendsTheTokenToAGuessedOrRedirectedEndpoint(boolean redirect, String message) throws IOException {
-        try (FakeS3 sts = new FakeS3(null); FakeS3 other = new FakeS3(null)) {
+        try (FakeS3 sts = new FakeS3(null);
+                FakeS3 other = new FakeS3(null)) {
             useToken();
             confineTo(other);
             if (redirect) {
@@ -198,9 +203,12 @@ class S3ConnectionTest {
             FutureTask<String> request = new FutureTask<>(this::accessKey);
             new Thread(request).start();
             proxy.setSoTimeout(60_000);
-            try (Socket client = proxy.accept(); Socket store = new Socket(proxy.getInetAddress(), s3.port())) {
-                BufferedReader head = new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.UTF_8));
-                assertThat(head.lines().takeWhile(line -> !line.isEmpty())).contains("CONNECT 127.0.0.1:" + s3.port() + " HTTP/1.1");
+            try (Socket client = proxy.accept();
+                    Socket store = new Socket(proxy.getInetAddress(), s3.port())) {
+                BufferedReader head =
+                        new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.UTF_8));
+                assertThat(head.lines().takeWhile(line -> !line.isEmpty()))
+                        .contains("CONNECT 127.0.0.1:" + s3.port() + " HTTP/1.1");
                 client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.UTF_8));
                 new Thread(new FutureTask<>(() -> client.getInputStream().transferTo(store.getOutputStream()))).start();
                 new Thread(new FutureTask<>(() -> store.getInputStream().transferTo(client.getOutputStream()))).start();
@@ -210,7 +218,16 @@ class S3ConnectionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"a.b.test,'x, .b.test',false", "b.test,B.test:443,false", "ab.test,b.test,true", "b.test,b.test:80,true", "b.test,*,false", "127.0.1.2,127.0.0.0/23,false", "127.0.2.2,127.0.0.0/23,true", "[::1],::1,false"})
+    @CsvSource({
+        "a.b.test,'x, .b.test',false",
+        "b.test,B.test:443,false",
+        "ab.test,b.test,true",
+        "b.test,b.test:80,true",
+        "b.test,*,false",
+        "127.0.1.2,127.0.0.0/23,false",
+        "127.0.2.2,127.0.0.0/23,true",
+        "[::1],::1,false"
+    })
     void selectsTheProxyByNoProxy(String host, String noProxy, boolean proxied) throws IOException {
         Proxies proxies = new Proxies(Map.of("HTTPS_PROXY", "http://proxy.test:3128", "no_proxy", noProxy));
         assertThat(proxies.proxyFor(URI.create("https://" + host)).isPresent()).isEqualTo(proxied);
@@ -218,7 +235,11 @@ class S3ConnectionTest {
 
     private void useToken() throws IOException {
         Files.delete(sdk.credentials);
-        environment.putAll(Map.of("AWS_ROLE_ARN", "role", "AWS_WEB_IDENTITY_TOKEN_FILE", tokenFile().toString()));
+        environment.putAll(Map.of(
+                "AWS_ROLE_ARN",
+                "role",
+                "AWS_WEB_IDENTITY_TOKEN_FILE",
+                tokenFile().toString()));
     }
 
     private Path tokenFile() throws IOException {

@@ -17,6 +17,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Flag;
+import io.metastore.server.files.FileTrees;
 import io.metastore.server.process.Eventually;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
 @Tag("member")
@@ -110,6 +113,28 @@ class UndoTest {
 
         assertThat(undo(1, 2, "--apply")).contains("the backup is not of cluster");
         assertThat(contents()).containsExactly("a=2@0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void refusesARecreatedClusterWithTheSameId(boolean compacted) throws Exception {
+        start("data", true);
+        write(put("a", "old", 0));
+        awaitBackup(write(delete("a")));
+        stop();
+        FileTrees.delete(directory.resolve("data"));
+        start("data", false);
+        write(put("b", "new", 0));
+        write(compacted ? put("b", "new", 0) : delete("b"));
+        long last = write(put("b", "new", 0));
+        if (compacted) {
+            KVGrpc.newBlockingStub(channel)
+                    .compact(CompactionRequest.newBuilder().setRevision(last).build());
+        }
+
+        assertThat(undo(1, 3, "--apply")).contains("another history");
+        assertThat(contents()).containsExactly("b=new@0");
+        assertThat(undo(0, 3, "--apply", "--skip-cluster-check")).contains("1 undone");
     }
 
     private void start(String name, boolean backup) throws Exception {

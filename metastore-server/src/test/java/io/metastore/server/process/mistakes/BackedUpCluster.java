@@ -50,7 +50,10 @@ final class BackedUpCluster implements AutoCloseable {
         TestCa.Issued issued = ca.issue("member");
         cluster = ProcessCluster.of(program, directory, size, member -> {
             metricsUrls.put(member, "http://127.0.0.1:" + FreePorts.next());
-            member.runBy(program.withFlags("--memory-budget=268435456", "--backup-interval=200ms", "--listen-metrics-urls=" + metricsUrls.get(member)))
+            member.runBy(program.withFlags(
+                            "--memory-budget=268435456",
+                            "--backup-interval=200ms",
+                            "--listen-metrics-urls=" + metricsUrls.get(member)))
                     .withMutualTls(ca.certificate(), issued.certificate(), issued.key());
         });
     }
@@ -87,9 +90,12 @@ final class BackedUpCluster implements AutoCloseable {
             ByteString key = ByteString.copyFromUtf8(UUID.randomUUID().toString());
             TxnRequest create = TxnRequest.newBuilder()
                     .addCompare(Compare.newBuilder().setKey(key).setVersion(0))
-                    .addSuccess(RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key)))
+                    .addSuccess(RequestOp.newBuilder()
+                            .setRequestPut(PutRequest.newBuilder().setKey(key)))
                     .build();
-            TxnResponse response = call(channel -> KVGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS).txn(create));
+            TxnResponse response = call(channel -> KVGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(30, TimeUnit.SECONDS)
+                    .txn(create));
             keys.add(key.toStringUtf8());
             assertThat(response.getHeader().getRevision()).isEqualTo(revision());
         }
@@ -99,7 +105,10 @@ final class BackedUpCluster implements AutoCloseable {
     byte[] snapshot() throws Exception {
         return call(channel -> {
             List<ByteString> parts = new ArrayList<>();
-            MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS).snapshot(SnapshotRequest.getDefaultInstance()).forEachRemaining(part -> parts.add(part.getBlob()));
+            MaintenanceGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(30, TimeUnit.SECONDS)
+                    .snapshot(SnapshotRequest.getDefaultInstance())
+                    .forEachRemaining(part -> parts.add(part.getBlob()));
             return ByteString.copyFrom(parts).toByteArray();
         });
     }
@@ -117,7 +126,8 @@ final class BackedUpCluster implements AutoCloseable {
     List<String> directories() throws IOException {
         List<String> names = new ArrayList<>();
         for (ProcessMember member : members()) {
-            names.add(member.memberName() + "-" + Files.readString(member.dataDir().resolve("member/backup-id")));
+            names.add(member.memberName() + "-"
+                    + Files.readString(member.dataDir().resolve("member/backup-id")));
         }
         return names;
     }
@@ -140,7 +150,10 @@ final class BackedUpCluster implements AutoCloseable {
             URLConnection scrape = URI.create(url + "/metrics").toURL().openConnection();
             scrape.setReadTimeout(30_000);
             try (InputStream in = scrape.getInputStream()) {
-                new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().filter(line -> line.startsWith(start)).forEach(line -> values.add(Double.valueOf(line.substring(start.length()))));
+                new String(in.readAllBytes(), StandardCharsets.UTF_8)
+                        .lines()
+                        .filter(line -> line.startsWith(start))
+                        .forEach(line -> values.add(Double.valueOf(line.substring(start.length()))));
             }
         }
         return values;

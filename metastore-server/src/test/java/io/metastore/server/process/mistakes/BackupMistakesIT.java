@@ -147,7 +147,9 @@ class BackupMistakesIT {
         restartAfterWrites(random.nextBoolean());
         double seconds = (System.nanoTime() - start) / 1e9;
         // The stored time is rounded to milliseconds.
-        assertThat(cluster.metric("age_seconds")).as("ages after an outage of %s s", seconds).allMatch(age -> age > seconds - 0.1);
+        assertThat(cluster.metric("age_seconds"))
+                .as("ages after an outage of %s s", seconds)
+                .allMatch(age -> age > seconds - 0.1);
         assertThat(cluster.metric("restorable")).containsOnly(0.0);
         s3.rule = (exchange, key) -> 0;
     }
@@ -185,9 +187,12 @@ class BackupMistakesIT {
         cluster.write();
         cluster.awaitGreen();
         double gaps = cluster.metric("gaps").stream().reduce(0.0, Math::max);
-        assertThat(s3.objects.values().removeIf(file -> new String(file, StandardCharsets.ISO_8859_1).contains(key))).isTrue();
+        assertThat(s3.objects.values().removeIf(file -> new String(file, StandardCharsets.ISO_8859_1).contains(key)))
+                .isTrue();
         damaged = true;
-        Eventually.answer(BackedUpCluster.BOUND, () -> assertThat(cluster.metric("gaps")).as("gaps").isNotEmpty().allMatch(count -> count > gaps));
+        Eventually.answer(
+                BackedUpCluster.BOUND,
+                () -> assertThat(cluster.metric("gaps")).as("gaps").isNotEmpty().allMatch(count -> count > gaps));
         atRisk = cluster.write();
     }
 
@@ -222,10 +227,19 @@ class BackupMistakesIT {
 
     private void restore(Path file, List<String> keys) throws Exception {
         cluster.wipe();
-        String members = cluster.members().stream().map(member -> member.memberName() + "=" + member.peerUrl()).collect(Collectors.joining(","));
+        String members = cluster.members().stream()
+                .map(member -> member.memberName() + "=" + member.peerUrl())
+                .collect(Collectors.joining(","));
         for (ProcessMember member : cluster.members()) {
-            tool(List.of("snapshot", "restore", file.toString(), "--name=" + member.memberName(), "--data-dir=" + member.dataDir(),
-                    "--initial-cluster=" + members, "--initial-advertise-peer-urls=" + member.peerUrl())).requireSuccess();
+            tool(List.of(
+                            "snapshot",
+                            "restore",
+                            file.toString(),
+                            "--name=" + member.memberName(),
+                            "--data-dir=" + member.dataDir(),
+                            "--initial-cluster=" + members,
+                            "--initial-advertise-peer-urls=" + member.peerUrl()))
+                    .requireSuccess();
         }
         cluster.keys.addAll(keys);
         begin(cluster, URL);
@@ -237,8 +251,11 @@ class BackupMistakesIT {
         timeline = List.of();
         if (s3.objects.keySet().stream().anyMatch(this::isForeign)) {
             Result asked = backup("export", "--to-revision=" + cluster.revision(), "--output=" + unusedFile());
-            assertThat(asked.exitCode()).as("exit code beside another cluster's backup: %s", asked.output()).isOne();
-            Matcher ours = Pattern.compile("(--timeline=\\d+) +\\S+/(" + String.join("|", cluster.directories()) + ")/").matcher(asked.output());
+            assertThat(asked.exitCode())
+                    .as("exit code beside another cluster's backup: %s", asked.output())
+                    .isOne();
+            Matcher ours = Pattern.compile("(--timeline=\\d+) +\\S+/(" + String.join("|", cluster.directories()) + ")/")
+                    .matcher(asked.output());
             assertThat(ours.find()).as(asked.output()).isTrue();
             if (random.nextBoolean()) {
                 timeline = List.of(ours.group(1));
@@ -271,7 +288,9 @@ class BackupMistakesIT {
     private static List<String> keysIn(Path snapshot) throws IOException {
         List<String> keys = new ArrayList<>();
         try (BoltFile file = BoltFile.open(snapshot)) {
-            new EtcdSnapshotReader(file).history((revision, deleted, value) -> keys.add(KeyValue.parseFrom(value).getKey().toStringUtf8()));
+            new EtcdSnapshotReader(file)
+                    .history((revision, deleted, value) ->
+                            keys.add(KeyValue.parseFrom(value).getKey().toStringUtf8()));
         }
         return keys;
     }
@@ -287,18 +306,26 @@ class BackupMistakesIT {
     }
 
     private Result backup(String command, String... options) throws Exception {
-        return tool(Stream.of(List.of("backup", command, URL), timeline, List.of(options)).flatMap(List::stream).toList());
+        return tool(Stream.of(List.of("backup", command, URL), timeline, List.of(options))
+                .flatMap(List::stream)
+                .toList());
     }
 
     private Result tool(List<String> arguments) throws Exception {
         Path output = unusedFile();
-        ProcessBuilder builder = new ProcessBuilder(Path.of(program.command().get(0)).resolveSibling("metastore").toString()).redirectErrorStream(true).redirectOutput(output.toFile());
+        ProcessBuilder builder = new ProcessBuilder(Path.of(program.command().get(0))
+                        .resolveSibling("metastore")
+                        .toString())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile());
         builder.command().addAll(arguments);
         builder.environment().keySet().retainAll(Set.of("PATH"));
         builder.environment().putAll(program.environment());
         Process process = builder.start();
         try {
-            assertThat(process.waitFor(10, TimeUnit.MINUTES)).as("%s exits", arguments).isTrue();
+            assertThat(process.waitFor(10, TimeUnit.MINUTES))
+                    .as("%s exits", arguments)
+                    .isTrue();
             return new Result(process.exitValue(), Files.readString(output));
         } finally {
             process.destroyForcibly();

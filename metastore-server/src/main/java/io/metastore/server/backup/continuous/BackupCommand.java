@@ -96,7 +96,7 @@ public final class BackupCommand {
     }
 
     private void list(boolean verify) throws IOException {
-        int timeline = reader().timeline();
+        String timeline = reader().timeline();
         Catalog catalog = Catalog.read(directories, verify, progress);
         CatalogReport report = new CatalogReport(catalog, out);
         report.printSpans();
@@ -108,11 +108,11 @@ public final class BackupCommand {
     }
 
     private BackupReader reader() {
-        if (options.matchedOptionValue("--timeline", 1) < 1) {
-            throw badArguments("--timeline must be positive");
+        String timeline = options.matchedOptionValue("--timeline", History.CURRENT);
+        if (options.hasMatchedOption("--timeline") && !History.isId(timeline) && !timeline.matches("0*[1-9]\\d{0,8}")) {
+            throw badArguments("--timeline must be positive, or an ID from 'backup list'");
         }
-        return new BackupReader(
-                directories, options.matchedOptionValue("--timeline", History.CURRENT), progress, this::warn);
+        return new BackupReader(directories, timeline, progress, this::warn);
     }
 
     private Path tempDir() {
@@ -315,7 +315,11 @@ public final class BackupCommand {
     }
 
     private static OptionSpec timeline() {
-        return option("--timeline", Integer.class, "<n>", "A timeline from 'backup list'; default is the current one.")
+        return option(
+                        "--timeline",
+                        String.class,
+                        "<n>",
+                        "A timeline's number or ID from 'backup list'; default is the current one.")
                 .build();
     }
 

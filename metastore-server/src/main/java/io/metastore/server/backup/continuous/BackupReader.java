@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 /**
  * Runs tasks on a backup, and avoids corrupt files where an older snapshot or another member allows it.
  *
- * @param timeline the number of a timeline, or {@link History#CURRENT}
+ * @param timeline the number or ID of a timeline, or {@link History#CURRENT}
  */
-record BackupReader(List<Location> directories, int timeline, Progress progress, Consumer<String> warnings) {
+record BackupReader(List<Location> directories, String timeline, Progress progress, Consumer<String> warnings) {
 
     interface Task<T> {
         T run(History history) throws IOException;

@@ -149,6 +149,14 @@ final class Catalog {
         return timeline.parentAmong(timelines.subList(0, timelines.indexOf(timeline)));
     }
 
+    /** The member directories that had a backup, but are too damaged to tell of which cluster. */
+    List<Location> unidentified() {
+        return problems.entrySet().stream()
+                .filter(member -> !member.getValue().isEmpty() && !hasMember(timelines, member.getKey()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     /** Whether a chain was written after the time, and is lost. */
     boolean hasLostChainAfter(long millis) {
         return lostMillis > millis;

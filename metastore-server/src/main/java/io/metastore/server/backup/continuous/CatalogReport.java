@@ -16,7 +16,7 @@ record CatalogReport(Catalog catalog, PrintStream out) {
                 Locale.ROOT, ROW, "FROM REVISION", "TO REVISION", "FROM TIME", "TO TIME", "SNAPSHOTS", "SIZE", "CHAIN");
         for (Timeline timeline : catalog.timelines()) {
             if (catalog.timelines().size() > 1) {
-                out.println(heading(timeline));
+                out.println(heading(timeline) + " ID " + timeline.id());
             }
             for (Span span : timeline.spans()) {
                 InSync times = span.times();

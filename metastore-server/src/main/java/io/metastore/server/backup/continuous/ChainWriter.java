@@ -81,18 +81,18 @@ final class ChainWriter {
         requireFiles();
         attempted = true;
         Overwrites.Write<Increment> write = file -> {
-            try (Increment.Writer out = new Increment.Writer(file, end(), content.exact())) {
-                directory.requireSpace(EntryBuffer.INCREMENT_BYTES);
+            try (Increment.Writer out = new Increment.Writer(file, end(), content.exact(), directory::requireSpace)) {
                 content.entries().appendTo(out);
                 return out.publish(clusterId, content.inSync());
             }
         };
         // An idle member rewrites one empty increment instead of adding files.
-        return previous != null
-                        && previous.start().equals(content.end())
-                        && previous.inSync().from() == content.inSync().from()
-                ? directory.overwrites().write(previous.file(), next, write)
-                : write.to(next);
+        if (previous != null
+                && previous.start().equals(content.end())
+                && previous.inSync().from() == content.inSync().from()) {
+            return directory.overwrites().write(previous.file(), next, write);
+        }
+        return write.to(next);
     }
 
     private void requireFiles() throws IOException {

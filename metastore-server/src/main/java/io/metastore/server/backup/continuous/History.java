@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -14,8 +15,8 @@ import java.util.Set;
  * from, each up to the restored point.
  */
 final class History {
-    /** Stands for a timeline number if the operator names none. */
-    static final int CURRENT = 0;
+    /** Stands for a timeline if the operator names none. */
+    static final String CURRENT = "";
 
     /** The operator must name a timeline. */
     static final class AmbiguousException extends IOException {
@@ -35,18 +36,15 @@ final class History {
     /** The selected timeline, followed by its ancestors. */
     private final List<Part> parts = new ArrayList<>();
 
-    History(Catalog catalog, int timeline) throws IOException {
-        if (timeline > catalog.timelines().size()) {
-            throw new AmbiguousException("there is no timeline " + timeline + "; the backup has "
-                    + catalog.timelines().size());
-        }
+    /** @param timeline a number or an {@linkplain Timeline#id ID} */
+    History(Catalog catalog, String timeline) throws IOException {
         this.catalog = catalog;
-        named = timeline != CURRENT;
-        List<Timeline> candidates = named ? List.of(catalog.timelines().get(timeline - 1)) : catalog.current();
+        named = !timeline.equals(CURRENT);
+        List<Timeline> candidates = named ? List.of(find(catalog, timeline)) : catalog.current();
         if (candidates.isEmpty()) {
             throw new IOException("no revision is restorable; no chain has an intact increment");
         }
-        if (candidates.size() > 1) {
+        if (candidates.size() > 1 || (!named && !catalog.unidentified().isEmpty())) {
             throw ambiguous(catalog, candidates);
         }
         tip = candidates.get(0);
@@ -55,6 +53,22 @@ final class History {
             parts.add(new Part(each, lastRevision));
             lastRevision = Math.min(lastRevision, each.sharedRevision());
         }
+    }
+
+    static boolean isId(String name) {
+        return name.matches("\\p{XDigit}{16}");
+    }
+
+    private static Timeline find(Catalog catalog, String name) throws AmbiguousException {
+        for (Timeline timeline : Lists.reverse(catalog.timelines())) {
+            if (isId(name)
+                    ? timeline.hasLineage(HexFormat.fromHexDigitsToLong(name))
+                    : catalog.numberOf(timeline) == Integer.parseInt(name)) {
+                return timeline;
+            }
+        }
+        throw new AmbiguousException("there is no timeline " + name + "; the backup has "
+                + catalog.timelines().size());
     }
 
     Timeline tip() {
@@ -141,17 +155,21 @@ final class History {
         for (Timeline timeline : candidates) {
             message.append(String.format(
                     Locale.ROOT,
-                    "%n  --timeline=%d  %s  (cluster %x, %s, until %s)",
+                    "%n  --timeline=%d  %s  (ID %s, cluster %x, %s, until %s)",
                     catalog.numberOf(timeline),
                     timeline.latest()
                             .map(Span::directory)
                             .orElse(timeline.chains().get(0).directory()),
+                    timeline.id(),
                     timeline.clusterId(),
                     timeline.latest()
                             .map(span -> "up to revision " + span.last().revision())
                             .orElse("no snapshot"),
                     Instant.ofEpochMilli(timeline.lastMillis())));
         }
+        catalog.unidentified()
+                .forEach(member ->
+                        message.append("\n  " + member + "  (files are lost; the latest state is not restorable)"));
         return new AmbiguousException(message.toString());
     }
 

@@ -43,6 +43,10 @@ final class Increment {
 
     private record Footer(int bodyCrc, long clusterId, Position start, Position end, InSync inSync) {}
 
+    interface SpaceCheck {
+        void require(long bytes) throws IOException;
+    }
+
     interface Visitor {
         /** Returns whether to continue. */
         boolean visit(AppliedEntry entry) throws IOException;
@@ -213,9 +217,12 @@ final class Increment {
         private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).putInt(MAGIC);
         private final CRC32C crc = new CRC32C();
         private final Position start;
+        private final SpaceCheck space;
+        private long allowedBytes;
         private Position end;
 
-        Writer(Location file, Position start, boolean exact) throws IOException {
+        Writer(Location file, Position start, boolean exact, SpaceCheck space) throws IOException {
+            this.space = space;
             buffer.putInt(exact ? FORMAT : RECOVERED_FORMAT);
             this.increment = new Increment(file);
             this.out = file.create(EntryBuffer.INCREMENT_BYTES);
@@ -259,6 +266,11 @@ final class Increment {
         }
 
         private void flush() throws IOException {
+            if (allowedBytes < buffer.position()) {
+                allowedBytes = EntryBuffer.INCREMENT_BYTES;
+                space.require(allowedBytes);
+            }
+            allowedBytes -= buffer.position();
             crc.update(buffer.slice(0, buffer.position()));
             out.write(buffer.flip());
             buffer.clear();

@@ -105,15 +105,23 @@ final class IncrementLoop implements Runnable {
         try {
             Position start = resume();
             resuming = false;
-            for (; start != null; start = buffer.begin()) {
+            boolean reread = false;
+            while (start != null) {
                 String reason;
+                OpenChain resumed = chain;
                 try {
-                    OpenChain resumed = chain;
                     reason = write(resumed == null ? open(start) : resumed, start);
                 } catch (IOException | RuntimeException failure) {
                     reason = failure.toString();
                     LOG.warn("failed to write the backup dir={} error={}", directory.path(), reason);
                     if (failure instanceof BrokenChainException.OtherWriter) {
+                        if (resumed != null && resumed.writtenIndex() < 0 && !reread) {
+                            // The previous process's last upload can arrive after this one has listed the chain.
+                            reread = true;
+                            chain = null;
+                            start = buffer.begin() == null ? null : resume();
+                            continue;
+                        }
                         lineage = Lineage.create(clock.millis());
                     }
                 }
@@ -124,6 +132,7 @@ final class IncrementLoop implements Runnable {
                 chain = null;
                 interrupted(reason);
                 var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
+                start = buffer.begin();
             }
         } catch (IOException failure) {
             LOG.warn("stopping before the backup has started dir={} error={}", directory.path(), failure.toString());

@@ -30,7 +30,7 @@ record Lineage(long id, long beganMillis, boolean recorded) {
                         Hashing.sha256()
                                 .hashString(path, StandardCharsets.UTF_8)
                                 .asLong(),
-                        0,
+                        MemberDirectory.createdMillis(chain),
                         false)
                 : new Lineage(id, origin.getOrDefault("began", 0L), true);
     }

@@ -13,6 +13,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -99,9 +100,18 @@ final class MemberDirectory {
         return CHAIN_TIME.format(created);
     }
 
+    /** Returns 0 for a renamed chain. */
+    static long createdMillis(Location chain) {
+        try {
+            return CHAIN_TIME.parse(chain.name(), Instant::from).toEpochMilli();
+        } catch (DateTimeException renamed) {
+            return 0;
+        }
+    }
+
     void markLatest(Location chain) throws IOException {
-        long millis = CHAIN_TIME.parse(chain.name(), Instant::from).toEpochMilli();
-        overwrites.write(path.resolve(LATEST_CHAIN), chain.name(), new Marker(Map.of("time", millis)));
+
+        overwrites.write(path.resolve(LATEST_CHAIN), chain.name(), new Marker(Map.of("time", createdMillis(chain))));
     }
 
     /** Never creates the parent of the backup directory, whose absence suggests an unmounted volume. */

@@ -54,7 +54,10 @@ record Resumption(OpenChain chain, boolean extensible) {
         }
         long entryId = atEnd && reached.entryId() != 0 ? reached.entryId() : log.entryIdAt(end.index(), reached);
         // Without entry IDs, two histories can agree in index, term and revision.
-        return entryId != 0 && end.entryId() != 0 ? entryId == end.entryId() : end.index() == 0 || recorded.holds(end);
+        if (entryId != 0 && end.entryId() != 0) {
+            return entryId == end.entryId();
+        }
+        return end.index() == 0 || recorded.holds(end);
     }
 
     /**

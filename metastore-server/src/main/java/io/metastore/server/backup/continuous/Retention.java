@@ -19,8 +19,6 @@ final class Retention {
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
     private final Consumer<Timeline> beforeDeleting;
-    /** Saves a download for each attempt while the storage refuses deletes. */
-    private @Nullable Location verifiedBase;
 
     /** Older files were kept, because those that replace them are corrupt. */
     static final class CorruptException extends IOException {
@@ -148,10 +146,7 @@ final class Retention {
             return;
         }
         try {
-            if (!base.file().equals(verifiedBase)) {
-                base.verify(Progress.none());
-                verifiedBase = base.file();
-            }
+            base.verify(Progress.none());
             for (Increment increment : kept) {
                 if (increment.start().index() > replacedIndex) {
                     break;

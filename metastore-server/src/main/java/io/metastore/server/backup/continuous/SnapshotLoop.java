@@ -99,7 +99,7 @@ final class SnapshotLoop implements Runnable {
                     && state.appliedIndex() >= chain.start().index()) {
                 boolean first = !chain.directory().equals(served);
                 boolean resumed = first && chain.resumedAfter() != null;
-                if (first || System.nanoTime() - snapshotDue >= 0 || !(failing || chain.isRestorable())) {
+                if (first || System.nanoTime() - snapshotDue >= 0) {
                     served = chain.directory();
                     state.setBackupLineage(chain.lineage().id());
                     long pause = resumed && !stopping ? reuseSnapshot(chain) : 0;
@@ -117,7 +117,11 @@ final class SnapshotLoop implements Runnable {
                 }
             }
             if (stopped.getCount() > 0 && !increments.isResuming()) {
+                boolean wasRestorable = chain != null && chain.isRestorable();
                 upkeep.runIfDue();
+                if (chain != null && wasRestorable && !chain.isRestorable()) {
+                    snapshotDue = System.nanoTime() + backoff.nextNanos();
+                }
             }
         }
     }

@@ -1,6 +1,5 @@
 package io.metastore.server.backup.continuous;
 
-import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.metastore.server.backup.Origin;
 import io.metastore.server.backup.store.Location;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,8 +57,7 @@ final class Timeline {
      */
     static List<Timeline> group(List<Chain> chains, Set<String> links) throws IOException {
         List<Timeline> parts = groupWithinMembers(chains);
-        parts.sort(
-                Comparator.comparingLong(part -> part.origin.map(Origin::millis).orElse(part.firstMillis())));
+        parts.sort(Comparator.comparingLong(Timeline::beganMillis));
         // A later part can connect two earlier ones.
         for (int before = 0; before != parts.size(); parts = merge(parts, links)) {
             before = parts.size();
@@ -89,7 +88,7 @@ final class Timeline {
             List<Timeline> own = new ArrayList<>();
             for (Chain chain : ofMember) {
                 // Otherwise the chain was only partly created or deleted.
-                if (chain.hasSnapshot() || chain.lineage().recorded() || chain.equals(Iterables.getLast(ofMember))) {
+                if (chain.hasSnapshot() || chain.lineage().recorded() || chain.equals(last(ofMember))) {
                     addToMember(chain, own);
                 }
             }
@@ -104,24 +103,28 @@ final class Timeline {
             boolean inherited = part.hasLineage(chain.lineage().id());
             Match match = part.match(next, inherited ? MAX_CLOCK_SKEW_MILLIS : 0);
             // Earlier releases recorded only that both chains come from one data directory.
-            boolean follows = inherited || (!chain.lineage().recorded() && part.equals(Iterables.getLast(parts)));
+            boolean follows = inherited || (!chain.lineage().recorded() && part.equals(last(parts)));
             if (match == Match.SAME || (follows && match == Match.POSSIBLE)) {
                 part.add(next);
                 return;
             }
         }
         if (!parts.isEmpty()) {
-            next.rolledBackFrom(Iterables.getLast(parts));
+            next.rolledBackFrom(last(parts));
         }
         parts.add(next);
     }
 
     private void rolledBackFrom(Timeline previous) throws IOException {
         Position start = ranges().get(0).start();
-        long parent = Iterables.getLast(previous.chains).lineage().id();
+        long parent = last(previous.chains).lineage().id();
         origin = Optional.of(new Origin(start.index(), start.term(), start.revision(), start.millis(), parent));
         Position shared = previous.atIndex(start.index());
         forksAtOrigin = shared != null && shared.term() == start.term() && shared.agreesWith(start);
+    }
+
+    private static <T> T last(List<T> list) {
+        return list.get(list.size() - 1);
     }
 
     private void add(Timeline part) {
@@ -244,11 +247,19 @@ final class Timeline {
 
     /** False for a copy that ran alongside the other timeline, even if retention has deleted that period. */
     boolean beganAfter(Timeline other) {
-        long began = chains.stream()
+        return other.lastMillis() < beganMillis();
+    }
+
+    /** Names this timeline even if others are added or removed. Any of its lineages does. */
+    String id() {
+        return HexFormat.of().toHexDigits(last(chains).lineage().id());
+    }
+
+    private long beganMillis() {
+        return chains.stream()
                 .mapToLong(chain -> chain.lineage().beganMillis())
                 .filter(millis -> millis > 0)
                 .reduce(firstMillis(), Math::min);
-        return other.lastMillis() < began;
     }
 
     List<Chain> chains() {

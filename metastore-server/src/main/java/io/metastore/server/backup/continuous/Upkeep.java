@@ -29,6 +29,7 @@ final class Upkeep {
     private static final long MIN_PAUSE_MILLIS = 10_000;
     private static final long MAX_PAUSE_MILLIS = 600_000;
     private static final int INCREMENTS_PER_RUN = 120;
+    private static final int RUNS_AFTER_FAILED_PRUNING = 2;
 
     private final BackupConfig config;
     private final MemberDirectory directory;
@@ -39,8 +40,8 @@ final class Upkeep {
     /** Files that failed their checksum. Later runs read only names and footers, and would miss that. */
     private final Set<Location> corrupt = new HashSet<>();
 
-    /** The chain that already got a snapshot for missing files, so that a wrong listing cannot cause one after another. */
-    private @Nullable OpenChain repaired;
+    /** Each attempt downloads a snapshot, so a refused one is not repeated in every run. */
+    private int runsWithoutPruning;
 
     private boolean verifyNext;
     private long dueNanos = System.nanoTime();
@@ -79,6 +80,7 @@ final class Upkeep {
     }
 
     void runSoon() {
+        runsWithoutPruning = 0;
         dueNanos = System.nanoTime();
     }
 
@@ -127,12 +129,17 @@ final class Upkeep {
         if (open != null && open.isRestorable()) {
             check(open, written, chains);
         }
+        if (runsWithoutPruning > 0) {
+            runsWithoutPruning--;
+            return;
+        }
         try {
             retention.apply(chains, own, open == null ? null : open.directory(), cutoffMillis);
             pruneFailing = false;
         } catch (IOException | RuntimeException failure) {
             LOG.warn("failed to delete old backups dir={} error={}", directory.path(), failure.toString());
             verifyNext = failure instanceof Retention.CorruptException;
+            runsWithoutPruning = verifyNext ? 0 : RUNS_AFTER_FAILED_PRUNING;
             pruneFailing = true;
         }
     }
@@ -151,19 +158,14 @@ final class Upkeep {
         return null;
     }
 
-    private void check(OpenChain open, long writtenIndex, List<Chain> chains) throws IOException {
+    private void check(OpenChain open, long writtenIndex, List<Chain> chains) {
         boolean reaches = chains.stream()
                 .filter(chain -> chain.directory().equals(open.directory()))
                 .anyMatch(chain -> !chain.spans().isEmpty() && chain.lastIndex() >= writtenIndex);
-        if (reaches) {
-            checked = open;
-        } else if (open.equals(checked) || !open.equals(repaired)) {
+        checked = reaches ? open : null;
+        if (!reaches) {
             LOG.warn("backup files are missing or corrupt, taking a new snapshot dir={}", open.directory());
-            checked = null;
-            repaired = open;
             open.forgetSnapshots();
-        } else {
-            throw new IOException("the listing of " + open.directory() + " lacks files that were just written");
         }
     }
 

@@ -51,10 +51,16 @@ final class S3Credentials {
             String session =
                     settings.get("aws.roleSessionName", "AWS_ROLE_SESSION_NAME").orElse(SESSION);
             chain.add(lazy("web identity", () -> roles().withToken(role.get(), session, Path.of(token.get()))));
+        } else {
+            chain.add(lazy("profile", () -> ofProfile(settings.profileName(), new HashSet<>())));
+            // The machine's own role must not stand in for a configured role that fails.
+            if (profiles.profile(settings.profileName())
+                    .flatMap(profile -> profile.property("role_arn"))
+                    .isEmpty()) {
+                chain.add(lazy("container", () -> ofSource("EcsContainer")));
+                chain.add(lazy("instance", () -> ofSource("Ec2InstanceMetadata")));
+            }
         }
-        chain.add(lazy("profile", () -> ofProfile(settings.profileName(), new HashSet<>())));
-        chain.add(lazy("container", () -> ofSource("EcsContainer")));
-        chain.add(lazy("instance", () -> ofSource("Ec2InstanceMetadata")));
         return AwsCredentialsProviderChain.builder().credentialsProviders(chain).build();
     }
 

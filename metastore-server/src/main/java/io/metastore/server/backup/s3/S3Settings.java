@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
 
@@ -78,6 +79,29 @@ record S3Settings(
         return Optional.ofNullable(System.getProperty(property, environment.get(variable)))
                 .map(String::strip)
                 .filter(value -> !value.isEmpty());
+    }
+
+    /** Keeps a missing or half-written file from sending requests to AWS or elsewhere instead of the intended endpoint. */
+    void requireEndpoints(@Nullable S3Settings previous) throws IOException {
+        if (previous != null
+                && (changes(previous.s3Endpoint(), s3Endpoint())
+                        || changes(previous.endpoint("Sts"), endpoint("Sts")))) {
+            throw new IOException("changing or removing an endpoint needs a restart");
+        }
+        if (s3Endpoint().isPresent()) {
+            return;
+        }
+        if (get("aws.configFile", "AWS_CONFIG_FILE").isPresent() && !Files.isReadable(DefaultProfileFiles.config())) {
+            throw new IOException("AWS_CONFIG_FILE is not readable, and may set the endpoint");
+        }
+        if (!profileName().equals("default")
+                && profiles().profile(profileName()).isEmpty()) {
+            throw new IOException("the AWS profile " + profileName() + " does not exist, and may set the endpoint");
+        }
+    }
+
+    private static boolean changes(Optional<URI> before, Optional<URI> after) {
+        return before.isPresent() && !before.equals(after);
     }
 
     Optional<URI> s3Endpoint() {

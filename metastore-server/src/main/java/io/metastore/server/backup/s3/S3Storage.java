@@ -165,6 +165,7 @@ public final class S3Storage implements BackupStorage {
         try {
             S3Settings current = S3Settings.read(config, environment);
             if (!current.equals(settings)) {
+                current.requireEndpoints(settings);
                 // The previous client may be in use. It owns no threads or connections, so it is not closed.
                 client = S3Clients.create(current, idleTimeout);
                 settings = current;

@@ -20,7 +20,9 @@ import software.amazon.awssdk.services.sts.model.AssumeRoleWithWebIdentityReques
 
 /** Assumes roles through the configured STS endpoint. Only this class needs the SDK's optional STS module. */
 record StsRoles(S3Settings settings, Region region, SdkHttpClient http) {
-    private static final Pattern AWS_HOST = Pattern.compile("(?i).*\\.(amazonaws\\.com(\\.cn)?|api\\.aws)");
+    /** Only S3's own hosts: customers' load balancers and instances have names in the same domain. */
+    static final Pattern AWS_HOST = Pattern.compile(
+            "(?i)(.+\\.)?(s3(-fips|-accelerate|-accesspoint|-external-1|express-[\\w-]+)?)(\\.dualstack)?([.-][a-z]{2}(-[a-z]+)+-\\d+)?(\\.vpce)?\\.amazonaws\\.com(\\.cn)?");
 
     /** Reads the token again for each renewal. */
     AwsCredentialsProvider withToken(String role, String session, Path tokenFile) {

@@ -277,7 +277,7 @@ class ContinuousBackupTest {
 
         assertThat(store.directory.chains()).hasSize(2);
         assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision " + (entries + 1) + ", 1 keys");
-        assertThat(restored(Optional.empty(), 1)).contains("revision 3, 2 keys");
+        assertThat(restored(Optional.empty(), "1")).contains("revision 3, 2 keys");
         for (int revision = 2; revision <= entries + 1; revision++) {
             assertThat(restored(revision)).contains("1 keys");
         }
@@ -488,7 +488,7 @@ class ContinuousBackupTest {
 
         assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 1 keys");
         assertThatThrownBy(() -> restored(3)).hasMessageContaining("--timeline=1");
-        assertThat(restored(Optional.empty(), 1)).contains("revision 3, 2 keys");
+        assertThat(restored(Optional.empty(), "1")).contains("revision 3, 2 keys");
     }
 
     @ParameterizedTest
@@ -531,7 +531,7 @@ class ContinuousBackupTest {
                 .write(Location.of(store.chain().resolve(Chain.ORIGIN)));
 
         assertThatThrownBy(() -> restored(3)).hasMessageContainingAll("--timeline=1", "--timeline=2");
-        assertThat(restored(Optional.empty(), 2)).contains("revision 3, 2 keys");
+        assertThat(restored(Optional.empty(), "2")).contains("revision 3, 2 keys");
     }
 
     @Test
@@ -548,6 +548,27 @@ class ContinuousBackupTest {
         }
         assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
                 .hasMessageContaining("different clusters");
+    }
+
+    @Test
+    void timelinesKeepTheirNamesAndALostOneStillCounts() throws IOException {
+        store.putEach("a");
+        try (BackedUpStore other = store.successor(2, null)) {
+            other.putEach("x");
+            store.millis.set(other.millis.get());
+            store.putEach("b", "c", "d");
+            store.snapshot();
+            store.stopBackup();
+            store.prune(Long.MAX_VALUE);
+        }
+        assertThat(restored(Optional.empty(), "1")).contains("4 keys");
+        String id = run("list").output().replaceAll("(?s).*Timeline 2 .*? ID (\\w+).*", "$1");
+
+        for (Increment increment : store.span().log().increments()) {
+            increment.file().delete();
+        }
+        assertThatThrownBy(() -> restored(2)).hasMessageContainingAll("different clusters", "files are lost");
+        assertThat(restored(Optional.empty(), id)).contains("1 keys");
     }
 
     @Test
@@ -581,8 +602,8 @@ class ContinuousBackupTest {
         assertThat(restored(2)).contains("1 keys");
         assertThatThrownBy(() -> restored(7)).hasMessageContainingAll("before it is 6", "--timeline=1");
         assertThatThrownBy(() -> restored(new Target.AtTime(abandonedTime))).hasMessageContaining("--timeline=1");
-        assertThat(restored(Optional.empty(), 1)).contains("revision 7, 6 keys");
-        assertThat(restored(Optional.empty(), 2)).contains("revision 6, 2 keys");
+        assertThat(restored(Optional.empty(), "1")).contains("revision 7, 6 keys");
+        assertThat(restored(Optional.empty(), "2")).contains("revision 6, 2 keys");
     }
 
     @ParameterizedTest
@@ -831,7 +852,7 @@ class ContinuousBackupTest {
         return restored(Optional.of(target), History.CURRENT);
     }
 
-    private String restored(Optional<Target> target, int timeline) throws IOException {
+    private String restored(Optional<Target> target, String timeline) throws IOException {
         Path file = scratch.resolve("export.db");
         new Export(new BackupReader(List.of(Location.of(root)), timeline, Progress.none(), warning -> {}), target)
                 .to(file);

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,6 +95,29 @@ class RestrictedBucketTest {
         store.putEach("b");
         s3.rule = (exchange, key) -> 0;
         awaitGauge(gauge, 0);
+    }
+
+    @Test
+    void resumesAfterAnUploadThatArrivesAfterTheRestart() throws IOException {
+        start();
+        store.putEach("a");
+        store.stopBackup();
+        String last = s3.objects.descendingKeySet().stream()
+                .filter(key -> key.endsWith(".inc"))
+                .findFirst()
+                .orElseThrow();
+        byte[] late = s3.objects.remove(last);
+        s3.rule = (exchange, key) -> {
+            if (key.equals(last)) {
+                s3.objects.putIfAbsent(last, late);
+            }
+            return 0;
+        };
+        start();
+        store.putEach("b");
+
+        assertThat(store.directory.chains()).hasSize(1);
+        assertThat(latestRevision()).isEqualTo(3);
     }
 
     private void awaitGauge(String name, int value) {

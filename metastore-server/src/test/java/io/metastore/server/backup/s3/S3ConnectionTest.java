@@ -184,10 +184,39 @@ class S3ConnectionTest {
                     return 307;
                 };
             }
-            assertThatThrownBy(this::accessKey).hasMessageContaining(message).hasMessageNotContaining("jwt");
+            assertThatThrownBy(this::accessKey).hasMessageContaining(message).hasMessageNotContainingAny("jwt", "IMDS");
             assertThat(other.stsRequests).isEmpty();
             assertThat(s3.stsRequests).isEmpty();
         }
+    }
+
+    @Test
+    void missingOrTruncatedConfigFileDoesNotSelectAws() throws IOException {
+        try (FakeS3 proxy = new FakeS3(null)) {
+            confineTo(proxy);
+            storage = new S3Storage(
+                    new S3Config("bucket", "f", "", "us-east-1", "auto", "", "", ""),
+                    Duration.ZERO,
+                    HttpTransport.IDLE_TIMEOUT,
+                    environment);
+            assertThatThrownBy(this::accessKey).hasMessageContaining("AWS_CONFIG_FILE");
+            Files.writeString(sdk.config, "[default]\nendpoint_url = " + s3.endpoint());
+            assertThat(accessKey()).isEqualTo("test");
+            Files.writeString(sdk.config, "");
+            assertThat(accessKey()).isEqualTo("test");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "s3,true",
+        "s3-fips.dualstack.us-gov-west-1,true",
+        "bucket.vpce-1.s3.eu-west-1.vpce,true",
+        "s3-1.eu-west-1.elb,false",
+        "ec2-1.compute,false"
+    })
+    void recognizesOnlyTheHostNamesOfS3(String name, boolean matches) {
+        assertThat(StsRoles.AWS_HOST.matcher(name + ".amazonaws.com").matches()).isEqualTo(matches);
     }
 
     /** Removes the STS endpoint. A request that then went to AWS would end at this proxy. */

@@ -22,6 +22,8 @@ public final class CallLimiter {
     private final Set<UnaryCall<?, ?>> urgent = new LinkedHashSet<>();
     private final Set<UnaryCall<?, ?>> ordinary = new LinkedHashSet<>();
     private int maxCalls = SocketMeter.USUAL_MAX_STREAMS - RESERVED_STREAMS;
+    private int maxStreams = SocketMeter.USUAL_MAX_STREAMS;
+    private int lastingStreams;
     private int calls;
     private long bytes;
     private long waitingBytes;
@@ -30,7 +32,21 @@ public final class CallLimiter {
     CallLimiter() {}
 
     synchronized void setMaxStreams(int streams) {
+        maxStreams = streams;
         maxCalls = Math.max(1, Math.min(MAX_CALLS, Math.max(streams / 2, streams - RESERVED_STREAMS)));
+    }
+
+    /** Reserves a stream for watches or renewals, unless that would leave none for a probe and a login. */
+    public synchronized boolean tryAcquireStream() {
+        if (lastingStreams + maxCalls + 2 >= maxStreams) {
+            return false;
+        }
+        lastingStreams++;
+        return true;
+    }
+
+    public synchronized void releaseStream() {
+        lastingStreams--;
     }
 
     /**

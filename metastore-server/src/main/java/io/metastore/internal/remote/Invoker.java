@@ -1,5 +1,7 @@
 package io.metastore.internal.remote;
 
+import java.util.EnumSet;
+import java.util.Set;
 import io.grpc.MethodDescriptor;
 import io.metastore.api.EtcdError;
 import java.time.Duration;
@@ -19,34 +21,51 @@ public record Invoker(
         CallTimer timer,
         @Nullable Login login,
         Duration timeout,
-        boolean requiresLeader,
-        boolean waitsWhileReceiving) {
+        Set<Option> options) {
     private static final CompletableFuture<String> ANONYMOUS = CompletableFuture.completedFuture(Login.NO_TOKEN);
 
+    /** See the methods of the same names. */
+    public enum Option {
+        WITHOUT_LEADER,
+        WHILE_RECEIVING,
+        URGENT
+    }
+
     public Invoker(Router router, CallTimer timer, @Nullable Login login, Duration timeout) {
-        this(router, timer, login, timeout, true, false);
+        this(router, timer, login, timeout, Set.of());
     }
 
     /** Lets a member without a leader serve the calls. */
     public Invoker withoutLeader() {
-        return new Invoker(router, timer, login, timeout, false, waitsWhileReceiving);
+        return with(Option.WITHOUT_LEADER);
     }
 
     /** Restarts a call's timeout while data arrives on its connection, because its response may be queued after that data. */
     public Invoker whileReceiving() {
-        return new Invoker(router, timer, login, timeout, requiresLeader, true);
+        return with(Option.WHILE_RECEIVING);
+    }
+
+    /** Lets the calls overtake those that wait in the {@link CallLimiter}. */
+    public Invoker urgent() {
+        return with(Option.URGENT);
+    }
+
+    private Invoker with(Option option) {
+        Set<Option> more = EnumSet.of(option);
+        more.addAll(options);
+        return new Invoker(router, timer, login, timeout, more);
     }
 
     public Invoker withRouter(Router other) {
-        return new Invoker(other, timer, login, timeout, requiresLeader, waitsWhileReceiving);
+        return new Invoker(other, timer, login, timeout, options);
     }
 
     public Invoker withLogin(@Nullable Login other) {
-        return new Invoker(router, timer, other, timeout, requiresLeader, waitsWhileReceiving);
+        return new Invoker(router, timer, other, timeout, options);
     }
 
     public Invoker withTimeout(Duration other) {
-        return new Invoker(router, timer, login, other, requiresLeader, waitsWhileReceiving);
+        return new Invoker(router, timer, login, other, options);
     }
 
     /** Sends one request and returns the first response. Never repeats a write that may have been applied. */

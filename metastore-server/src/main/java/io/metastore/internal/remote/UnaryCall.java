@@ -66,7 +66,7 @@ final class UnaryCall<Q, R> {
             return CompletableFuture.failedFuture(queueFull);
         }
         if (!response.isDone()) { // a cached in-process read needs no timer
-            startTimeout(invoker.waitsWhileReceiving() ? MAX_TIMEOUT_RESTARTS : 0);
+            startTimeout(invoker.options().contains(Invoker.Option.WHILE_RECEIVING) ? MAX_TIMEOUT_RESTARTS : 0);
         }
         if (limiter != null) {
             response.whenComplete((value, failure) -> limiter.release(this));
@@ -78,9 +78,8 @@ final class UnaryCall<Q, R> {
         return CALL_BYTES + (request instanceof MessageLite message ? message.getSerializedSize() : 0L);
     }
 
-    /** Closing a lock must not wait for a burst of other calls. */
     boolean isUrgent() {
-        return request instanceof LeaseRevokeRequest;
+        return invoker.options().contains(Invoker.Option.URGENT);
     }
 
     private void startTimeout(int restartsLeft) {
@@ -132,7 +131,7 @@ final class UnaryCall<Q, R> {
     }
 
     private boolean requiresLeader() {
-        return invoker.requiresLeader()
+        return !invoker.options().contains(Invoker.Option.WITHOUT_LEADER)
                 && invoker.router().isRemote()
                 && !(request instanceof StatusRequest)
                 && !(request instanceof RangeRequest range && range.getSerializable());

@@ -1,5 +1,6 @@
 package io.metastore.embedded.internal;
 
+import io.metastore.internal.remote.CallLimiter;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -29,6 +30,7 @@ abstract class BidiStream<Q, R> {
     private @Nullable Route route;
     private @Nullable ManagedChannel ownChannel;
     private @Nullable ClientCall<Q, R> call;
+    private @Nullable CallLimiter reservedIn;
     private boolean closed;
 
     BidiStream(Invoker invoker, Executor serial) {
@@ -42,6 +44,7 @@ abstract class BidiStream<Q, R> {
     /** Called at most once, and not after {@link #cancel}. */
     abstract void onFailure(CallException failure);
 
+    /** The stream also gets its own connection if many logins have used up the streams of the shared one. */
     final void open(MethodDescriptor<Q, R> method, boolean onOwnConnection) {
         token.whenComplete((value, loginFailure) -> ifOpen(() -> start(method, onOwnConnection)));
     }
@@ -50,7 +53,12 @@ abstract class BidiStream<Q, R> {
         Metadata headers = Headers.of(token.join(), true);
         Route used = invoker.router().route();
         route = used;
-        ownChannel = onOwnConnection ? used.openSpareChannel() : null;
+        CallLimiter limiter = invoker.router().limiter();
+        if (!onOwnConnection && (limiter == null || limiter.tryAcquireStream())) {
+            reservedIn = limiter;
+        } else {
+            ownChannel = used.openSpareChannel();
+        }
         ClientCall<Q, R> started =
                 (ownChannel == null ? used.channel() : ownChannel).newCall(method, CallOptions.DEFAULT);
         call = started;
@@ -131,6 +139,10 @@ abstract class BidiStream<Q, R> {
 
     final void cancel() {
         closed = true;
+        if (reservedIn != null) {
+            reservedIn.releaseStream();
+            reservedIn = null;
+        }
         if (call != null) {
             call.cancel("stream closed", null);
         }

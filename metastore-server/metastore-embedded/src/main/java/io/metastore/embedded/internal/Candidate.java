@@ -44,7 +44,7 @@ final class Candidate implements Leadership, Futures.Releasable {
     private record Request(String prefix, String value, Runnable onContended) {}
 
     private Candidate(Rpc rpc, Request request, GrantedLease lease, CompletableFuture<Candidate> acquired) {
-        this.rpc = rpc;
+        this.rpc = rpc.urgent();
         this.request = request;
         this.lease = lease;
         this.key = request.prefix() + Long.toHexString(lease.id());
@@ -103,7 +103,7 @@ final class Candidate implements Leadership, Futures.Releasable {
 
     private static Acquisition<Candidate> enqueue(Rpc rpc, Request request, Duration ttl) {
         Acquisition<Candidate> acquired = new Acquisition<>();
-        GrantedLease.grant(rpc, ttl).whenComplete((lease, failure) -> {
+        GrantedLease.grant(rpc.urgent(), ttl).whenComplete((lease, failure) -> {
             if (failure == null) {
                 acquired.attach(lease);
                 new Candidate(rpc, request, lease, acquired).start();
@@ -180,6 +180,9 @@ final class Candidate implements Leadership, Futures.Releasable {
         CompletableFuture<Void> deleted = new CompletableFuture<>();
         Consumer<WatchEvent> listener = event -> {
             if (event.isDelete()) {
+                if (event.key().equals(key)) {
+                    fail(expired()); // the successor already holds the lock
+                }
                 deleted.complete(null);
             }
         };

@@ -40,7 +40,7 @@ final class GrantedLease implements Lease, Futures.Releasable {
         this.id = granted.getID();
         this.ttl = Duration.ofSeconds(granted.getTTL());
         // A revocation that takes longer than the time to live is pointless.
-        this.rpc = rpc.withTimeout(Comparators.min(rpc.timeout(), ttl));
+        this.rpc = rpc.urgent().withTimeout(Comparators.min(rpc.timeout(), ttl));
         this.renewedNanos = new AtomicLong(sentNanos);
         this.lifetime = rpc.runtime().newLifetime();
     }

@@ -34,6 +34,7 @@ final class LeaseRenewer {
     private final ClientRuntime runtime;
     private final Invoker invoker;
     private final Map<Long, Renewal> due = new LinkedHashMap<>();
+    private final Set<GrantedLease> live = new HashSet<>();
     private final Sender shared = new Sender(false);
     private final Sender spare = new Sender(true);
     private boolean polling;
@@ -55,7 +56,19 @@ final class LeaseRenewer {
             renewal.sentOn().clear();
             shared.send(renewal);
             pollLater();
+            if (live.add(lease)) {
+                lease.lifetime().whenCompleteAsync((done, closed) -> forget(lease), invoker.timer().executor());
+            }
         });
+    }
+
+    private void forget(GrantedLease lease) {
+        due.remove(lease.id());
+        live.remove(lease);
+        if (live.isEmpty()) {
+            shared.close();
+            spare.close();
+        }
     }
 
     private void pollLater() {
@@ -67,7 +80,6 @@ final class LeaseRenewer {
 
     private void poll() {
         polling = false;
-        due.values().removeIf(renewal -> renewal.lease().lifetime().isDone());
         pollLater();
         shared.check();
         spare.check();
@@ -102,11 +114,20 @@ final class LeaseRenewer {
                     || (stream.isClosed() && since(stream.activeNanos).compareTo(RETRY_PAUSE) > 0)) {
                 stream = new KeepAliveStream(() -> maxSilence = MIN_SILENCE);
                 stream.open(LeaseGrpc.getLeaseKeepAliveMethod(), onOwnConnection);
-                stream.closeWhenIdle();
+                if (onOwnConnection) {
+stream.closeWhenIdle();
+}
             }
             renewal.sentOn().removeIf(BidiStream::isClosed);
             if (!stream.isClosed() && renewal.sentOn().add(stream)) {
                 stream.renew(renewal.lease());
+            }
+        }
+
+        void close() {
+            if (stream != null) {
+                stream.cancel();
+                stream = null;
             }
         }
 

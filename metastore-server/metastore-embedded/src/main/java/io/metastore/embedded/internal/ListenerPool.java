@@ -23,7 +23,8 @@ final class ListenerPool extends ThreadPoolExecutor {
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(10);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long MAX_QUEUED_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private static final long SOFT_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private static final long HARD_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     private final CallTimer timer;
     private final Map<Thread, Long> busySince = new ConcurrentHashMap<>();
@@ -47,8 +48,13 @@ final class ListenerPool extends ThreadPoolExecutor {
         queuedBytes.addAndGet(bytes);
     }
 
+    /** Whether slow listeners must stop queueing events. */
+    boolean isScarce() {
+        return queuedBytes.get() >= SOFT_LIMIT_BYTES;
+    }
+
     boolean isFull() {
-        return queuedBytes.get() >= MAX_QUEUED_BYTES;
+        return queuedBytes.get() >= HARD_LIMIT_BYTES;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.metastore.embedded.internal;
 
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.util.concurrent.MoreExecutors;
@@ -34,6 +36,10 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     /** An estimate of the heap that a parsed event takes besides its keys and values. */
     private static final long EVENT_BYTES = 200;
 
+    /** Each watch may queue this much, whatever the others hold. */
+    private static final long MIN_QUEUED_BYTES = 16 << 10;
+
+    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long MAX_CURRENT_LAG_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Rpc rpc;
@@ -42,6 +48,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     private final WatchCursor cursor;
     private final Consumer<Event> listener;
     private final Executor deliveries;
+    private final Queue<Batch> batches = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
     private final CompletableFuture<Watch> created = new CompletableFuture<>();
     private final CompletableFuture<Void> lifetime;
@@ -50,6 +57,8 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     private volatile long queuedNanos;
     /** Null unless the watch is registered. It becomes true when the listener has received the history before that. */
     private volatile @Nullable AtomicBoolean caughtUp;
+
+    private record Batch(List<Event> events, long bytes, long receivedNanos) {}
 
     private ResumingWatch(Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Consumer<Event> listener) {
         if (fromRevision < 0) {
@@ -94,6 +103,9 @@ final class ResumingWatch implements Watch, Futures.Releasable {
                 created.completeExceptionally(failure);
             }
             rpc.watches().remove(this);
+            for (Batch dropped = batches.poll(); dropped != null; dropped = batches.poll()) {
+                account(-dropped.bytes());
+            }
         });
         Future<?> timeout = rpc.runtime()
                 .schedule(
@@ -148,27 +160,41 @@ final class ResumingWatch implements Watch, Futures.Releasable {
         caughtUp = null;
     }
 
-    /** Queues the events of a response, or returns false if the listener is too far behind. An idle listener takes any. */
+    /** Queues the events of a response, or returns false if there is no memory for them. */
     boolean offer(WatchResponse response) {
         ListenerPool pool = rpc.runtime().watchListeners();
         long queued = queuedBytes.get();
         long now = System.nanoTime();
         if (queued == 0) {
             queuedNanos = now;
-        } else if (queued >= MAX_QUEUED_BYTES || pool.isFull()) {
+        }
+        if (queued >= MAX_QUEUED_BYTES
+                || (pool.isScarce() && now - queuedNanos > SLOW_NANOS)
+                || (pool.isFull() && queued + response.getSerializedSize() > MIN_QUEUED_BYTES)) {
             return false;
         }
         List<Event> events = cursor.take(response);
-        long bytes = response.getSerializedSize() + EVENT_BYTES * events.size();
-        queuedBytes.addAndGet(bytes);
-        pool.addQueuedBytes(bytes);
-        deliveries.execute(() -> {
-            queuedNanos = now;
-            events.forEach(this::deliver);
-            pool.addQueuedBytes(-bytes);
-            queuedBytes.addAndGet(-bytes);
-        });
+        if (!events.isEmpty() && !isClosed()) {
+            Batch batch = new Batch(events, response.getSerializedSize() + EVENT_BYTES * events.size(), now);
+            account(batch.bytes());
+            batches.add(batch);
+            deliveries.execute(this::deliverBatch);
+        }
         return true;
+    }
+
+    private void account(long bytes) {
+        rpc.runtime().watchListeners().addQueuedBytes(bytes);
+        queuedBytes.addAndGet(bytes);
+    }
+
+    private void deliverBatch() {
+        Batch batch = batches.poll();
+        if (batch != null) {
+            queuedNanos = batch.receivedNanos();
+            batch.events().forEach(this::deliver);
+            account(-batch.bytes());
+        }
     }
 
     private void deliver(Event event) {

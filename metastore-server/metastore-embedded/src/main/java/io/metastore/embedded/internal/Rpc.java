@@ -49,4 +49,9 @@ record Rpc(
     Rpc in(Namespace other) {
         return new Rpc(runtime, invoker, other, watches, renewer);
     }
+
+    /** Locks and revocations must not wait for a burst of other calls. */
+    Rpc urgent() {
+        return new Rpc(runtime, invoker.urgent(), namespace, watches, renewer);
+    }
 }

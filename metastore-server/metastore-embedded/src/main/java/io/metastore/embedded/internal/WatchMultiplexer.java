@@ -166,7 +166,15 @@ final class WatchMultiplexer {
     /** Leaves the backlog of a slow listener in the member's history, until the listener has emptied its queue. */
     void suspend(ResumingWatch watch) {
         detach(watch);
-        watch.afterQueuedEvents(() -> add(watch));
+        watch.afterQueuedEvents(() -> addWhenThereIsMemory(watch));
+    }
+
+    private void addWhenThereIsMemory(ResumingWatch watch) {
+        if (runtime.watchListeners().isFull() && !watch.isClosed()) {
+            runtime.schedule(MAX_PAUSE, () -> addWhenThereIsMemory(watch));
+        } else {
+            add(watch);
+        }
     }
 
     /** Resumes a watch only if the member that sent this header continues the watch's history. */

@@ -194,12 +194,14 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
             remove(watch);
             waiting.add(watch);
         } else {
-            boolean followsScan = !watch.wasRegistered() && cursor.clusterId() != 0;
-            entry.synced = !needsHistory || followsScan || peer == Peer.PROXY;
+            entry.synced = !needsHistory || peer == Peer.PROXY;
             entry.createdRevision = header.getRevision();
             cursor.observe(header);
             cursor.onRegistered(header.getRevision());
             watch.onRegistered(entry.synced);
+            if (!entry.synced && pending.isEmpty()) {
+                requestProgress();
+            }
         }
     }
 

@@ -27,7 +27,7 @@ public final class LeaderLatch extends Recipe {
         /** If this throws, the latch resigns and campaigns again. Closing the leadership has the same effect. */
         void onElected(Leadership leadership);
 
-        /** Also called when the latch is closed. If another thread closes it, a successor waits up to two seconds for this call. */
+        /** Also called when the latch is closed. A successor then waits up to two seconds for this call. */
         default void onLost() {}
     }
 

@@ -77,7 +77,7 @@ public abstract sealed class Recipe implements AutoCloseable
     /**
      * Stops the recipe and releases its lease and watch. A running listener delays the release by at most two seconds. If the
      * cluster does not confirm the release within five more, the lease is left to expire. Idempotent, and safe on any thread,
-     * including a listener's or a shutdown hook.
+     * including a listener's or a shutdown hook. On the recipe's own thread it returns at once, and the release follows.
      */
     @Override
     public final void close() {
@@ -86,8 +86,15 @@ public abstract sealed class Recipe implements AutoCloseable
         if (pending != null) {
             pending.cancel(false);
         }
-        if (closed.isDone()
-                || (!thread.equals(Thread.currentThread()) && Futures.awaitQuietly(closed, LISTENER_GRACE))) {
+        if (thread.equals(Thread.currentThread())) {
+            runOnDaemon(this::awaitRelease);
+        } else {
+            awaitRelease();
+        }
+    }
+
+    private void awaitRelease() {
+        if (Futures.awaitQuietly(closed, LISTENER_GRACE)) {
             return;
         }
         // The listener may never return, as when it calls System.exit and a shutdown hook closes the recipe.

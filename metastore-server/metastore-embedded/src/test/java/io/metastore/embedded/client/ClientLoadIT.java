@@ -65,7 +65,7 @@ class ClientLoadIT {
     void burstAppliesEachWriteOnceOnARestrictedMember(String limit) {
         try (MetaStore store = start(limit);
                 RemoteClient client = MetaStore.connect(store.clientEndpoints())) {
-            all(20, i -> client.async().watch("w" + i, event -> {}));
+            all(20, i -> client.withCredentials("user" + i, "").async().watch("w" + i, event -> {}));
             all(1000, i -> client.async().commit(Txn.of(Op.put("k", ""))));
             assertThat(client.get("k").map(KeyValue::version)).contains(1000L);
         }
@@ -112,6 +112,24 @@ class ClientLoadIT {
             assertRejected(Reason.INVALID_REQUEST, () -> client.watch("k".repeat(3 << 20), event -> {}));
             long last = client.put("k", "");
             await(() -> quick.contains(last));
+        }
+    }
+
+    @Test
+    void locksOvertakeABacklogOfWrites() throws Exception {
+        try (MetaStore store = start("--max-concurrent-streams=8");
+                Relay link = new Relay(store.clientEndpoints().get(0), Duration.ofMillis(20), Double.POSITIVE_INFINITY);
+                RemoteClient client = MetaStore.connect(link.endpoint())) {
+            client.get("k");
+            IntStream.range(0, 5000).forEach(i -> client.async().put("k", ""));
+            CompletableFuture<Long> last = client.async().put("k", "");
+
+            Lock lock = client.lock("lock");
+            store.client().deletePrefix("lock/");
+            lock.whenLost().get();
+            lock.close();
+
+            assertThat(last).isNotDone();
         }
     }
 

@@ -52,14 +52,18 @@ class RecipeTest {
     }
 
     @Test
-    void closeInTheListenerResignsBeforeItReturns(MetaStoreClient client) throws Exception {
+    void closeInTheListenerResignsEvenIfItNeverReturns(MetaStoreClient client) throws Exception {
         CompletableFuture<LeaderLatch> latch = new CompletableFuture<>();
-        CompletableFuture<Optional<String>> leader = new CompletableFuture<>();
-        latch.complete(LeaderLatch.start(client, "job", "me", leadership -> {
+        CompletableFuture<Boolean> heldAfterClose = new CompletableFuture<>();
+        CompletableFuture<Void> never = new CompletableFuture<>();
+        latch.complete(LeaderLatch.start(client.withLockTtl(TTL), "job", "me", leadership -> {
             latch.join().close();
-            leader.complete(client.leader("job"));
+            heldAfterClose.complete(leadership.isHeld());
+            never.join();
         }));
-        assertThat(leader.get()).isEmpty();
+        assertThat(heldAfterClose.get()).as("onLost gets its chance before a successor").isTrue();
+        await(() -> client.leader("job").isEmpty());
+        never.complete(null);
     }
 
     @Test

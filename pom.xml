@@ -85,7 +85,7 @@
       DowngradeTest, Http2ClientsTest, LivenessTest, LocalClusterTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
       PeerTlsTest, RestrictedBucketTest, RevisionCheckerTest, S3ConnectionTest, S3StorageTest, SnapshotStreamTest, StandbyTest,
       FailoverTest, JoinTest, MetaStoreLifecycleTest, RecipeFaultsTest, RemoteBuilderTest, RemoteContractTest, RetentionTest,
-      TestClusterTest,
+      PeerIdentityTest, RecipeTest, TestClusterTest,
       CompactLoadTest, LoadCommandTest, LoadsTest, ReportCommandTest, ScenariosTest, WorkloadCommandTest
     </test.long>
     <!-- Integration tests of the default build. The integration profile runs all others. -->

@@ -1,10 +1,10 @@
 package io.metastore.internal.remote;
 
-import java.util.EnumSet;
-import java.util.Set;
 import io.grpc.MethodDescriptor;
 import io.metastore.api.EtcdError;
 import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -17,11 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeout covers a call with its login and all its attempts
  */
 public record Invoker(
-        Router router,
-        CallTimer timer,
-        @Nullable Login login,
-        Duration timeout,
-        Set<Option> options) {
+        Router router, CallTimer timer, @Nullable Login login, Duration timeout, Set<Option> options) {
     private static final CompletableFuture<String> ANONYMOUS = CompletableFuture.completedFuture(Login.NO_TOKEN);
 
     /** See the methods of the same names. */

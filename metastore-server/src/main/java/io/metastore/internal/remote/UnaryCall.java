@@ -11,7 +11,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthenticateRequest;
-import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.internal.remote.CallException.Stage;

@@ -1,6 +1,5 @@
 package io.metastore.embedded.internal;
 
-import io.metastore.internal.remote.CallLimiter;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -9,6 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CallException.Stage;
+import io.metastore.internal.remote.CallLimiter;
 import io.metastore.internal.remote.Headers;
 import io.metastore.internal.remote.Invoker;
 import io.metastore.internal.remote.Route;

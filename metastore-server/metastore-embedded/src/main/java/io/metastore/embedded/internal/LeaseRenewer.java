@@ -57,7 +57,9 @@ final class LeaseRenewer {
             shared.send(renewal);
             pollLater();
             if (live.add(lease)) {
-                lease.lifetime().whenCompleteAsync((done, closed) -> forget(lease), invoker.timer().executor());
+                lease.lifetime()
+                        .whenCompleteAsync(
+                                (done, closed) -> forget(lease), invoker.timer().executor());
             }
         });
     }
@@ -115,8 +117,8 @@ final class LeaseRenewer {
                 stream = new KeepAliveStream(() -> maxSilence = MIN_SILENCE);
                 stream.open(LeaseGrpc.getLeaseKeepAliveMethod(), onOwnConnection);
                 if (onOwnConnection) {
-stream.closeWhenIdle();
-}
+                    stream.closeWhenIdle();
+                }
             }
             renewal.sentOn().removeIf(BidiStream::isClosed);
             if (!stream.isClosed() && renewal.sentOn().add(stream)) {

@@ -1,7 +1,5 @@
 package io.metastore.embedded.internal;
 
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.util.concurrent.MoreExecutors;
@@ -15,7 +13,9 @@ import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.internal.remote.Connectivity;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;

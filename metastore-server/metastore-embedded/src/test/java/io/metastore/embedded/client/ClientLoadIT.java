@@ -118,7 +118,8 @@ class ClientLoadIT {
     @Test
     void locksOvertakeABacklogOfWrites() throws Exception {
         try (MetaStore store = start("--max-concurrent-streams=8");
-                Relay link = new Relay(store.clientEndpoints().get(0), Duration.ofMillis(20), Double.POSITIVE_INFINITY);
+                Relay link =
+                        new Relay(store.clientEndpoints().get(0), Duration.ofMillis(20), Double.POSITIVE_INFINITY);
                 RemoteClient client = MetaStore.connect(link.endpoint())) {
             client.get("k");
             IntStream.range(0, 5000).forEach(i -> client.async().put("k", ""));

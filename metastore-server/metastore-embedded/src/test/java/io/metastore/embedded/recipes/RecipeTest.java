@@ -14,7 +14,6 @@ import io.metastore.embedded.testing.TestCluster;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,7 +60,9 @@ class RecipeTest {
             heldAfterClose.complete(leadership.isHeld());
             never.join();
         }));
-        assertThat(heldAfterClose.get()).as("onLost gets its chance before a successor").isTrue();
+        assertThat(heldAfterClose.get())
+                .as("onLost gets its chance before a successor")
+                .isTrue();
         await(() -> client.leader("job").isEmpty());
         never.complete(null);
     }

@@ -27,7 +27,7 @@ record SchedulerLanes(ReadLane shortReads, FairLane longReads, FairLane largeRea
                 lengthy,
                 large,
                 new Handshakes(
-                        lane(threads, "handshake", cores + 1, cores), threads.pool("tls", half, Integer.MAX_VALUE)));
+                        lane(threads, "handshake", half + 1, half), threads.pool("tls", half, Integer.MAX_VALUE)));
     }
 
     private static FairLane lane(MemberThreads threads, String role, int size, int perClient) {

@@ -22,6 +22,7 @@ import io.metastore.server.transport.ProtocolDetector;
 import io.metastore.server.transport.RejectedConnections;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
@@ -60,6 +61,9 @@ public final class GrpcServer implements AutoCloseable {
      * tolerates. A reset flood is a hundred times faster.
      */
     private static final int MAX_RESETS_PER_WINDOW = 20_000;
+
+    /** Of up to 64 KiB each. Then the event loop serves its other connections. */
+    private static final int READS_PER_TURN = 2;
 
     private static final long GRACE_MILLIS = 200;
     private static final int MAX_GRACE_PERIODS = 10;
@@ -227,6 +231,9 @@ public final class GrpcServer implements AutoCloseable {
                 .withOption(ChannelOption.SO_BACKLOG, 1024)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(256 << 10, 1 << 20))
                 .withChildOption(ChannelOption.ALLOCATOR, settings.buffers())
+                .withChildOption(
+                        ChannelOption.RECVBUF_ALLOCATOR,
+                        new AdaptiveRecvByteBufAllocator().maxMessagesPerRead(READS_PER_TURN))
                 .flowControlWindow(settings.admission().streamWindowBytes())
                 .maxInboundMessageSize(settings.maxInboundMessageBytes())
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)

@@ -88,6 +88,10 @@ public final class FairLane {
         pool.execute(this::work);
     }
 
+    synchronized int queued() {
+        return queued;
+    }
+
     private void work() {
         while (true) {
             Flow flow;

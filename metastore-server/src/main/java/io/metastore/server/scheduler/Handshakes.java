@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -20,15 +21,24 @@ public record Handshakes(FairLane turns, Executor verifiers) {
     /** After the work of this side, a turn waits this long for the client. A distant one must not keep others waiting. */
     private static final long CLIENT_MILLIS = 3;
 
+    private static final int STORM = 8;
+    private static final long MAX_PAUSE_NANOS = 20_000_000;
+
     /** Calls {@code start} on the channel's event loop when it is its turn. The result completes with the handshake. */
     public void admit(Channel channel, Supplier<Future<?>> start) {
         Object client = channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getAddress() : this;
         turns.execute(client, () -> {
             try {
+                long began = System.nanoTime();
                 Future<?> handshake = channel.eventLoop().submit(start::get).get();
                 // The certificate checks of earlier handshakes go first.
                 CompletableFuture.runAsync(() -> {}, verifiers).get();
+                long took = System.nanoTime() - began;
                 handshake.await(CLIENT_MILLIS);
+                if (turns.queued() >= STORM) {
+                    // The busier the cores, the longer the turn took, and the more time the connected clients get.
+                    TimeUnit.NANOSECONDS.sleep(Math.min(2 * took, MAX_PAUSE_NANOS));
+                }
             } catch (ExecutionException | CancellationException | RejectedExecutionException closing) {
                 channel.close();
             } catch (InterruptedException closing) {

@@ -7,9 +7,11 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.metastore.server.admission.HttpAdmission;
 import io.metastore.server.audit.Origin;
 import io.metastore.server.scheduler.ClientConnection;
+import io.metastore.server.scheduler.WriteTurns;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SingleThreadEventLoop;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AsciiString;
 import java.time.Duration;
@@ -75,6 +77,9 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
         }
         if (commonName != null) {
             attributes.set(COMMON_NAME, commonName);
+        }
+        if (channel.eventLoop() instanceof SingleThreadEventLoop loop) {
+            channel.pipeline().addBefore(context.name(), null, new WriteTurns(loop::executeAfterEventLoopIteration));
         }
         WriteCoalescingHandler output = new WriteCoalescingHandler();
         channel.pipeline().addBefore(context.name(), null, output);

@@ -25,12 +25,19 @@ interface BlockingCall<T> {
      * @throws CallException if the call fails
      */
     static <T> T invoke(Invoker invoker, BlockingCall<T> call) throws IOException, InterruptedException {
+        return invoke(invoker, false, call);
+    }
+
+    private static <T> T invoke(Invoker invoker, boolean dedicated, BlockingCall<T> call)
+            throws IOException, InterruptedException {
         for (int logins = 1; ; logins++) {
             CompletableFuture<String> token = invoker.token();
             var login = MetadataUtils.newAttachHeadersInterceptor(Headers.of(await(token), false));
             Route route = awaitRoute(invoker);
             try {
-                return call.run(route, ClientInterceptors.intercept(route.channel(), login));
+                DedicatedRoute.Task<T> task =
+                        used -> call.run(used, ClientInterceptors.intercept(used.channel(), login));
+                return dedicated ? DedicatedRoute.run(invoker, route, task) : task.run(route);
             } catch (StatusRuntimeException | CallException thrown) {
                 CallException failure = CallException.from(thrown);
                 if (failure.isTransient()) {
@@ -41,6 +48,11 @@ interface BlockingCall<T> {
                 }
             }
         }
+    }
+
+    /** Like {@link #invoke}, on a {@link DedicatedRoute}. */
+    static <T> T invokeLong(Invoker invoker, BlockingCall<T> call) throws IOException, InterruptedException {
+        return invoke(invoker, true, call);
     }
 
     static <T> T await(CompletableFuture<T> response) throws InterruptedException {

@@ -3,18 +3,21 @@ package io.metastore.internal.remote;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.ClusterGrpc;
+import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.internal.remote.CallException.Stage;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Blocking calls for a subcommand. Unlike an {@link Invoker}, it also repeats a request that may have been applied, so each
- * must be safe to repeat. Calls fail with {@link CallException}.
+ * must be safe to repeat. All calls go to one cluster, and fail with {@link CallException}. Not thread-safe.
  */
 public final class CommandClient implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -27,6 +30,7 @@ public final class CommandClient implements AutoCloseable {
     private final CallTimer timer = new CallTimer(new DefaultThreadFactory("metastore-client-timer", true));
     private final FailoverRouter router;
     private final Invoker invoker;
+    private long clusterId;
 
     private CommandClient(List<Endpoint> endpoints, ClientTls tls, @Nullable Login login) {
         router = FailoverRouter.start(endpoints, tls, timer.executor());
@@ -79,12 +83,38 @@ public final class CommandClient implements AutoCloseable {
     }
 
     public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) throws IOException {
-        return repeat(() -> BlockingCall.await(invoker.call(method, request)));
+        BlockingCall<R> send = (route, channel) ->
+                BlockingCall.await(invoker.withRouter(() -> route).call(method, request));
+        return repeat(() -> BlockingCall.invoke(invoker, inSameCluster(send)));
     }
 
-    /** Runs a stream, or a call with its own deadline. The member need not have a leader. */
+    /** Runs a stream, or a call with its own deadline. */
     public <T> T call(Function<Channel, T> request) throws IOException {
-        return repeat(() -> BlockingCall.invoke(invoker, (route, channel) -> request.apply(channel)));
+        return repeat(() -> BlockingCall.invoke(invoker, inSameCluster((route, channel) -> request.apply(channel))));
+    }
+
+    /** Runs a call that an election or a short pause of the member must not abort. */
+    public <T> T callLong(Function<Channel, T> request) throws IOException {
+        return repeat(
+                () -> BlockingCall.invokeLong(invoker, inSameCluster((route, channel) -> request.apply(channel))));
+    }
+
+    /** Around a migration, an endpoint list or a load balancer can lead to two clusters. */
+    private <T> BlockingCall<T> inSameCluster(BlockingCall<T> call) {
+        return (route, channel) -> {
+            long found = ClusterGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                    .memberList(MemberListRequest.getDefaultInstance())
+                    .getHeader()
+                    .getClusterId();
+            if (clusterId != 0 && found != clusterId) {
+                throw new IOException("the command began on cluster " + Long.toHexString(clusterId)
+                        + ", but the endpoints now lead to cluster " + Long.toHexString(found)
+                        + ". It may be partly done; repeat it with the first cluster's endpoints");
+            }
+            clusterId = found;
+            return call.run(route, channel);
+        };
     }
 
     private interface Attempt<T> {

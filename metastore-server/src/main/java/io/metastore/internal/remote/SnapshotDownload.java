@@ -73,7 +73,7 @@ public final class SnapshotDownload {
         Path directory = requireNonNull(file.toAbsolutePath().getParent());
         Path partial = Files.createTempFile(directory, file.getFileName() + ".", PARTIAL_SUFFIX);
         try {
-            BlockingCall.invoke(invoker, (route, channel) -> {
+            BlockingCall.invokeLong(invoker, (route, channel) -> {
                 try (FileChannel out =
                         FileChannel.open(partial, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
                     new SnapshotDownload(route, maxSilence, onChunk).fetch(channel, Channels.newOutputStream(out));

@@ -42,7 +42,7 @@ public record ClientFiles(
             return builder.trustManager(MemberTrustManager.unverified());
         }
         // An embedding program's default trust manager may do more than list CAs, such as check revocation.
-        boolean usesJvmDefault = trustedCa == null && !DefaultCas.areOfHost();
+        boolean usesJvmDefault = trustedCa == null && DefaultCas.isEmbedded();
         return usesJvmDefault ? builder : builder.trustManager(MemberTrustManager.forJavaClient(files.trustedCas()));
     }
 }

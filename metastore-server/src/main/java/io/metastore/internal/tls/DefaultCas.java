@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
  * program that embeds MetaStore, they are that JVM's. Thread-safe.
  */
 public final class DefaultCas {
+    private static volatile boolean ownProcess;
     private static volatile boolean ofHost;
     private static @Nullable Set<X509Certificate> hostCas;
 
@@ -25,12 +26,13 @@ public final class DefaultCas {
 
     /** Selects the host's CAs, unless the operator has configured a Java trust store. Reads no file. */
     public static void useHost() {
+        ownProcess = true;
         ofHost = System.getProperty("javax.net.ssl.trustStore") == null
                 && System.getProperty("javax.net.ssl.trustStoreType") == null;
     }
 
-    public static boolean areOfHost() {
-        return ofHost;
+    static boolean isEmbedded() {
+        return !ownProcess;
     }
 
     /**

@@ -89,7 +89,7 @@ public final class StandbyCommand {
 
     private static PromoteResponse promote(CommandClient client, PromoteRequest request) throws IOException {
         Deadline deadline = Deadline.after(request.getTimeoutMillis(), TimeUnit.MILLISECONDS);
-        PromoteResponse response = client.call(channel -> StandbyGrpc.newBlockingStub(channel)
+        PromoteResponse response = client.callLong(channel -> StandbyGrpc.newBlockingStub(channel)
                 .withDeadline(deadline.offset(Standby.PROMOTION_GRACE.toSeconds(), TimeUnit.SECONDS))
                 .promote(request.toBuilder()
                         .setTimeoutMillis(Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS)))

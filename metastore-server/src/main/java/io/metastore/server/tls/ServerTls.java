@@ -76,6 +76,11 @@ public final class ServerTls {
                             + "client certificate is requested cert-file={}",
                     shown.certificate());
         }
+        if (config.requiresClientCertificate() && config.trustedCa() == null) {
+            LOG.warn(
+                    "without a trusted CA file, every system CA can issue client certificates for this port cert-file={}",
+                    shown.certificate());
+        }
         ServerTls tls = new ServerTls(config, shown, lookups);
         tls.clients.readRevoked();
         return tls;

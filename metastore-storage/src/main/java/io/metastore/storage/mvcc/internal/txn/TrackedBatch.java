@@ -9,7 +9,11 @@ import java.util.List;
 /** Forwards writes to a batch and remembers their keys, so that {@link Staging} can save the values they replace. */
 public final class TrackedBatch implements EngineBatch {
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Row(Bucket bucket, byte[] key) {}
+    record Row(Bucket bucket, byte[] key) {
+boolean follows(Row previous) {
+return bucket == previous.bucket && Arrays.compareUnsigned(key, previous.key) > 0;
+}
+}
 
     private final EngineBatch target;
     private final List<Row> rows = new ArrayList<>();

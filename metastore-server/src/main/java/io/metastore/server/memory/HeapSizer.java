@@ -1,5 +1,6 @@
 package io.metastore.server.memory;
 
+import java.util.function.LongSupplier;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -12,13 +13,16 @@ public final class HeapSizer {
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** A small heap may be collected this often per tick indefinitely. */
-    private static final int TOLERATED_COLLECTIONS = 2;
+    private static final int TOLERATED_COLLECTIONS = 4;
     /** This many extra collections cost several times as much as the full GC that grows the heap. */
     private static final int EXCESS_COLLECTIONS = 100;
-    /** A window of this many ticks is quiet if it has at most one collection. */
+    /** A window of this many ticks is quiet if it has at most one collection, and few requests. */
     private static final int QUIET_TICKS = 15;
 
-    private static final long WORTH_RELEASING_BYTES = 16L << 20;
+    /** Health checks and monitoring do not keep a member from being idle. */
+private static final int QUIET_REQUESTS = 30;
+
+private static final long WORTH_RELEASING_BYTES = 16L << 20;
     private static final long SMALL_GARBAGE_BYTES = 128L << 20;
     private static final long LARGE_GARBAGE_BYTES = 384L << 20;
 
@@ -40,7 +44,8 @@ public final class HeapSizer {
     }
 
     private final Heap heap;
-    private final BooleanSupplier largeRequest;
+    private final LongSupplier requests;
+private final BooleanSupplier largeRequest;
     private final Runnable releaseNative;
 
     private boolean spacious;
@@ -50,9 +55,12 @@ public final class HeapSizer {
     private long quietBytes;
     private int windowTicks;
     private long windowCollections;
+private long requestsBeforeWindow;
 
-    HeapSizer(Heap heap, BooleanSupplier largeRequest, Runnable releaseNative) {
+    HeapSizer(Heap heap, LongSupplier requests, BooleanSupplier largeRequest, Runnable releaseNative) {
         this.heap = heap;
+this.requests = requests;
+this.requestsBeforeWindow = requests.getAsLong();
         this.largeRequest = largeRequest;
         this.releaseNative = releaseNative;
         this.collections = heap.collections();
@@ -62,12 +70,13 @@ public final class HeapSizer {
     /**
      * Returns the sizer of this process. Empty if an embedding program owns the heap, or the operator chose its size or collector.
      *
+     * @param requests the number of reads and writes so far
      * @param largeRequest whether a request that may need much of the heap is being applied
      * @param releaseNative frees native memory when the load is over; must not block
      */
-    public static Optional<HeapSizer> ofProcess(BooleanSupplier largeRequest, Runnable releaseNative) {
+    public static Optional<HeapSizer> ofProcess(LongSupplier requests, BooleanSupplier largeRequest, Runnable releaseNative) {
         return Boolean.getBoolean("metastore.heap.elastic")
-                ? Optional.of(new HeapSizer(new HotSpotHeap(), largeRequest, releaseNative))
+                ? Optional.of(new HeapSizer(new HotSpotHeap(), requests, largeRequest, releaseNative))
                 : Optional.empty();
     }
 
@@ -101,12 +110,15 @@ public final class HeapSizer {
     private boolean completesQuietWindow(long recent) {
         windowCollections += recent;
         windowTicks++;
-        boolean busy = windowCollections > 1;
+        long served = requests.getAsLong();
+// Collections reveal the load that is not counted, such as watches and lease renewals.
+boolean busy = served - requestsBeforeWindow > QUIET_REQUESTS || windowCollections > 1;
         if (!busy && windowTicks < QUIET_TICKS) {
             return false;
         }
         windowCollections = 0;
         windowTicks = 0;
+requestsBeforeWindow = served;
         return !busy;
     }
 

@@ -12,8 +12,10 @@ class HeapSizerTest {
     private final List<String> actions = new ArrayList<>();
     private long used = LIVE;
     private long collections;
+private long requests;
+private int requestsPerTick;
     private boolean largeRequest;
-    private final HeapSizer sizer = new HeapSizer(new FakeHeap(), () -> largeRequest, () -> actions.add("release"));
+    private final HeapSizer sizer = new HeapSizer(new FakeHeap(), () -> requests, () -> largeRequest, () -> actions.add("release"));
 
     private final class FakeHeap implements HeapSizer.Heap {
         private boolean spacious;
@@ -55,13 +57,14 @@ class HeapSizerTest {
     private void run(int ticks, int collectionsPerTick) {
         for (int i = 0; i < ticks; i++) {
             collections += collectionsPerTick;
-            sizer.tick();
+            requests += requestsPerTick;
+sizer.tick();
         }
     }
 
     @Test
     void lightLoadAndShortBurstsCauseNoFullGc() {
-        run(1000, 2);
+        run(1000, 4);
         run(3, 20);
         run(1000, 0);
         assertThat(actions).isEmpty();
@@ -87,4 +90,16 @@ class HeapSizerTest {
         run(1, 1);
         assertThat(actions).containsExactly("shrink");
     }
+
+@Test
+void requestsWithoutCollectionsAreNotIdleness() {
+run(100, 20);
+requestsPerTick = 5;
+run(1000, 0);
+assertThat(actions).containsExactly("grow");
+
+requestsPerTick = 1;
+run(30, 0);
+assertThat(actions).containsExactly("grow", "shrink", "release");
+}
 }

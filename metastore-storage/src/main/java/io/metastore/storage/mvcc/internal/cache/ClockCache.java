@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc.internal.cache;
 
+import java.util.function.LongSupplier;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -11,13 +12,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A full cache accepts an offer only in place of entries that were not used since the same key was last declined. A
  * repeated scan larger than the cache therefore keeps hitting a stable part of it, and a new working set moves in on its
- * second pass.
+ * second pass. Concurrent scans look like such a pass, so replacement is also limited in bytes per second: the collector
+ * copies every new entry, and only a full collection frees the old one.
  */
 public final class ClockCache<K, V> {
 
     private static final int ENTRY_BYTES = 128;
     private static final int BYTES_PER_DECLINED_SLOT = 1 << 10;
     private static final int MAX_DECLINED_SLOTS = 1 << 20;
+private static final long REPLACED_BYTES_PER_SECOND = 4 << 20;
+private static final long REPLACED_BURST_BYTES = 16 << 20;
 
     private static final class Node<K, V> {
         final K key;
@@ -34,16 +38,25 @@ public final class ClockCache<K, V> {
     }
 
     private final long maxBytes;
+private final LongSupplier nanoTime;
     private final Map<K, Node<K, V>> nodes = new ConcurrentHashMap<>();
     // Guarded by this.
     private final Deque<Node<K, V>> clock = new ArrayDeque<>();
     private long bytes;
+private double replaceableBytes = REPLACED_BURST_BYTES;
+private long refilledNanos;
     /** Logical time: counts offers to the full cache, and may wrap. Lookups read it without the lock. */
     private int now;
     /** Recently declined keys: the hash in the high half, the time in the low half. Allocated on first use. */
     private long[] declined = {};
 
     public ClockCache(long maxBytes) {
+this(maxBytes, System::nanoTime);
+}
+
+ClockCache(long maxBytes, LongSupplier nanoTime) {
+this.nanoTime = nanoTime;
+this.refilledNanos = nanoTime.getAsLong();
         this.maxBytes = maxBytes;
     }
 
@@ -109,7 +122,7 @@ public final class ClockCache<K, V> {
         if (seenBefore || previous == 0 || Integer.bitCount(now) % 2 == 0) {
             declined[slot] = ((long) hash << Integer.SIZE) | Integer.toUnsignedLong(now);
         }
-        if (!seenBefore) {
+        if (!seenBefore || !mayReplace()) {
             return false;
         }
         while (bytes + weight > maxBytes) {
@@ -120,12 +133,21 @@ public final class ClockCache<K, V> {
             }
             nodes.remove(victim.key);
             bytes -= victim.bytes;
+replaceableBytes -= victim.bytes;
         }
         declined[slot] = 0;
         return true;
     }
 
-    private void advanceClock() {
+    private boolean mayReplace() {
+long nanos = nanoTime.getAsLong();
+double earned = (nanos - refilledNanos) / 1e9 * REPLACED_BYTES_PER_SECOND;
+replaceableBytes = Math.min((double) REPLACED_BURST_BYTES, replaceableBytes + earned);
+refilledNanos = nanos;
+return replaceableBytes > 0;
+}
+
+private void advanceClock() {
         Node<K, V> node = clock.remove();
         if (node.referenced) {
             node.referenced = false;

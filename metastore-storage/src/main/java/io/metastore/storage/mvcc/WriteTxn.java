@@ -59,7 +59,7 @@ public final class WriteTxn implements ReadView {
 
     private static final int LARGE_BATCH_BYTES = 1 << 20;
 
-    /** A deletion continues in {@link TombstoneChunk}s after one key per this many bytes of a chunk: 2,048 keys. */
+    /** A staged deletion continues in {@link TombstoneChunk}s after one key per this many bytes of a chunk. */
     private static final int CHUNK_BYTES_PER_DELETED_KEY = 3 << 10;
 
     private static final int LOOKUP_KEYS = 1024;
@@ -484,6 +484,7 @@ public final class WriteTxn implements ReadView {
     }
 
     private void putNewestVersions() {
+assert tombstones.heapBytes() == 0 : "tombstones must be staged on their own";
         for (PendingKeys.Version version : pending.all()) {
             store.keys().put(batch, version.head());
         }
@@ -567,7 +568,7 @@ public final class WriteTxn implements ReadView {
         if (deleted != null) {
             deleted.accept(new Head(head));
         }
-        if (earlier <= maxChunkBytes / CHUNK_BYTES_PER_DELETED_KEY) {
+        if (stagedRevision == 0 || earlier <= maxChunkBytes / CHUNK_BYTES_PER_DELETED_KEY) {
             add(head.key(), KeyValues.encodeTombstone(head.key()), RecordHeader.Kind.TOMBSTONE, head);
             return;
         }

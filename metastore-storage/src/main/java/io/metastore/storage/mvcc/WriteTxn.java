@@ -1,5 +1,7 @@
 package io.metastore.storage.mvcc;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
@@ -164,7 +166,7 @@ public final class WriteTxn implements ReadView {
             if (head == null) {
                 return 0;
             }
-            delete(head, 0, deleted);
+            delete(head, false, deleted);
             return 1;
         }
         RangeDeletion deletion = new RangeDeletion(range, deleted);
@@ -197,7 +199,9 @@ public final class WriteTxn implements ReadView {
                 }
                 // The first values stay, so that a small deletion with prev_kv does not read them again.
                 keptBytes += head.keyValueLength();
-                delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), count++, deleted);
+                boolean large = stagedRevision != 0 && count > maxChunkBytes / CHUNK_BYTES_PER_DELETED_KEY;
+delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), large, deleted);
+count++;
             }
             return true;
         }
@@ -205,19 +209,27 @@ public final class WriteTxn implements ReadView {
 
     /** Like {@link #deleteRange} for each of the keys, which must be strictly ascending. */
     public void deleteKeys(Iterator<Key> keys, Consumer<Head> deleted) {
-        long count = 0;
-        while (keys.hasNext()) {
-            List<Key> page = new ArrayList<>();
-            for (long bytes = 0; page.size() < LOOKUP_KEYS && bytes < LOOKUP_KEY_BYTES && keys.hasNext(); ) {
-                Key key = keys.next();
-                page.add(key);
-                bytes += key.length();
-            }
-            done += page.size();
-            operations.deletes.add(page.size());
+        Deque<Key> ahead = new ArrayDeque<>();
+long aheadBytes = 0;
+while (aheadBytes <= maxChunkBytes && keys.hasNext()) {
+ahead.add(keys.next());
+aheadBytes += CHANGE_BYTES + 11L * ahead.getLast().length();
+}
+// These keys will not fit one chunk, so the faster path for staged batches can begin at once.
+boolean large = keys.hasNext();
+while (!ahead.isEmpty() || keys.hasNext()) {
+List<Key> page = new ArrayList<>();
+long bytes = 0;
+while (page.size() < LOOKUP_KEYS && bytes < LOOKUP_KEY_BYTES && (!ahead.isEmpty() || keys.hasNext())) {
+Key key = ahead.isEmpty() ? keys.next() : ahead.remove();
+page.add(key);
+bytes += key.length();
+}
+done += page.size();
+operations.deletes.add(page.size());
             for (KeyVersion head : newestOf(page)) {
                 if (!head.isTombstone()) {
-                    delete(head, count++, deleted);
+                    delete(head, large, deleted);
                 }
             }
         }
@@ -563,12 +575,12 @@ assert tombstones.heapBytes() == 0 : "tombstones must be staged on their own";
         return found;
     }
 
-    /** @param earlier the keys that this operation has deleted; unless 0, it must end with {@link #stageTombstones} */
-    private void delete(KeyVersion head, long earlier, @Nullable Consumer<Head> deleted) {
+    /** @param large once true, it must stay true until the operation ends with {@link #stageTombstones} */
+    private void delete(KeyVersion head, boolean large, @Nullable Consumer<Head> deleted) {
         if (deleted != null) {
             deleted.accept(new Head(head));
         }
-        if (stagedRevision == 0 || earlier <= maxChunkBytes / CHUNK_BYTES_PER_DELETED_KEY) {
+        if (!large) {
             add(head.key(), KeyValues.encodeTombstone(head.key()), RecordHeader.Kind.TOMBSTONE, head);
             return;
         }

@@ -13,9 +13,9 @@ public final class HeapSizer {
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** A small heap may be collected this often per tick indefinitely. */
-    private static final int TOLERATED_COLLECTIONS = 4;
+    private static final int TOLERATED_COLLECTIONS = 3;
     /** This many extra collections cost several times as much as the full GC that grows the heap. */
-    private static final int EXCESS_COLLECTIONS = 100;
+    private static final int EXCESS_COLLECTIONS = 55;
     /** A window of this many ticks is quiet if it has at most one collection, and few requests. */
     private static final int QUIET_TICKS = 15;
 
@@ -103,7 +103,8 @@ this.requestsBeforeWindow = requests.getAsLong();
         } else if (!spacious && excess >= EXCESS_COLLECTIONS) {
             collect(true);
         } else if (used - liveBytes > Math.max(2 * liveBytes, spacious ? LARGE_GARBAGE_BYTES : SMALL_GARBAGE_BYTES)) {
-            collect(spacious);
+            // Under load the same pause also grows the heap, which saves a second one.
+collect(spacious || excess > 0);
         }
     }
 

@@ -64,7 +64,7 @@ sizer.tick();
 
     @Test
     void lightLoadAndShortBurstsCauseNoFullGc() {
-        run(1000, 4);
+        run(1000, 3);
         run(3, 20);
         run(1000, 0);
         assertThat(actions).isEmpty();

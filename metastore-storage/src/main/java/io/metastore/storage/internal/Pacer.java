@@ -16,7 +16,10 @@ public final class Pacer {
     /** A long gap between calls was mostly spent waiting, which earns no long rest. */
     private static final long MAX_REST_NANOS = 2_000_000;
 
-    /** Clients count as active for this long after a request. */
+    /** A long pause during a rest must not suspend pacing for long. */
+private static final long MAX_CREDIT_NANOS = 20_000_000;
+
+/** Clients count as active for this long after a request. */
     private static final long ACTIVE_NANOS = 200_000_000;
 
     private final LongSupplier requests;
@@ -63,7 +66,7 @@ public final class Pacer {
         if (owedNanos > 0) {
             rest.accept(owedNanos);
             sliceStart = nanoTime.getAsLong();
-            owedNanos -= sliceStart - now;
+            owedNanos = Math.max(-MAX_CREDIT_NANOS, owedNanos - (sliceStart - now));
         }
     }
 }

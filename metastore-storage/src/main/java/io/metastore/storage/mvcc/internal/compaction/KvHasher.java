@@ -46,7 +46,7 @@ public final class KvHasher {
     private long pendingBump;
 
     public KvHasher(StoreState store, ReadTxn txn, long compacted, long revision) {
-        this.pacer = new Pacer(store::currentRevision);
+        this.pacer = new Pacer(store::activity);
         this.txn = txn;
 
         this.compacted = compacted;

@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc.internal.txn;
 
+import java.util.function.LongSupplier;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
@@ -33,6 +34,7 @@ public final class StoreState {
     private final KvEngine engine;
     private final MvccConfig config;
     private final History history;
+private final LongSupplier reads;
     private final RecordCache cache;
     private final CurrentKeys keys;
     private final Staging staging;
@@ -51,7 +53,8 @@ public final class StoreState {
     /** Seqlock for snapshot restore: odd while a restore runs. Changed under the write lock. */
     private final AtomicInteger epoch = new AtomicInteger();
 
-    public StoreState(KvEngine engine, MvccConfig config) {
+    public StoreState(KvEngine engine, MvccConfig config, LongSupplier reads) {
+this.reads = reads;
         this.engine = engine;
         this.config = config;
         this.history = new History(engine);
@@ -106,7 +109,10 @@ public final class StoreState {
         return compactedRevision;
     }
 
-    public CommittedRows rows() {
+    /** Grows with every read and write. */
+public long activity() { return currentRevision + reads.getAsLong(); }
+
+public CommittedRows rows() {
         return rows;
     }
 

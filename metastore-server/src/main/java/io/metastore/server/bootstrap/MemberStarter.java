@@ -314,7 +314,10 @@ final class MemberStarter {
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer);
         startRemovalMonitor(replica);
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
-        HeapSizer.ofProcess(() -> state.appliedIndex() + state.store().operations().ranges(), () -> applier.hasWorkedFor(LONG_APPLY), () -> flushWriteBuffers(state, stateDisk))
+        HeapSizer.ofProcess(
+                        () -> state.appliedIndex() + state.store().operations().ranges(),
+                        () -> applier.hasWorkedFor(LONG_APPLY),
+                        () -> flushWriteBuffers(state, stateDisk))
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));
         return replica;
     }

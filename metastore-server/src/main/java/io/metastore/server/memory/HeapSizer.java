@@ -1,9 +1,9 @@
 package io.metastore.server.memory;
 
-import java.util.function.LongSupplier;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Grows the heap under sustained load and shrinks it when the load is over. The serial collector resizes its generations
@@ -20,9 +20,9 @@ public final class HeapSizer {
     private static final int QUIET_TICKS = 15;
 
     /** Health checks and monitoring do not keep a member from being idle. */
-private static final int QUIET_REQUESTS = 30;
+    private static final int QUIET_REQUESTS = 30;
 
-private static final long WORTH_RELEASING_BYTES = 16L << 20;
+    private static final long WORTH_RELEASING_BYTES = 16L << 20;
     private static final long SMALL_GARBAGE_BYTES = 128L << 20;
     private static final long LARGE_GARBAGE_BYTES = 384L << 20;
 
@@ -45,7 +45,7 @@ private static final long WORTH_RELEASING_BYTES = 16L << 20;
 
     private final Heap heap;
     private final LongSupplier requests;
-private final BooleanSupplier largeRequest;
+    private final BooleanSupplier largeRequest;
     private final Runnable releaseNative;
 
     private boolean spacious;
@@ -55,12 +55,12 @@ private final BooleanSupplier largeRequest;
     private long quietBytes;
     private int windowTicks;
     private long windowCollections;
-private long requestsBeforeWindow;
+    private long requestsBeforeWindow;
 
     HeapSizer(Heap heap, LongSupplier requests, BooleanSupplier largeRequest, Runnable releaseNative) {
         this.heap = heap;
-this.requests = requests;
-this.requestsBeforeWindow = requests.getAsLong();
+        this.requests = requests;
+        this.requestsBeforeWindow = requests.getAsLong();
         this.largeRequest = largeRequest;
         this.releaseNative = releaseNative;
         this.collections = heap.collections();
@@ -74,7 +74,8 @@ this.requestsBeforeWindow = requests.getAsLong();
      * @param largeRequest whether a request that may need much of the heap is being applied
      * @param releaseNative frees native memory when the load is over; must not block
      */
-    public static Optional<HeapSizer> ofProcess(LongSupplier requests, BooleanSupplier largeRequest, Runnable releaseNative) {
+    public static Optional<HeapSizer> ofProcess(
+            LongSupplier requests, BooleanSupplier largeRequest, Runnable releaseNative) {
         return Boolean.getBoolean("metastore.heap.elastic")
                 ? Optional.of(new HeapSizer(new HotSpotHeap(), requests, largeRequest, releaseNative))
                 : Optional.empty();
@@ -104,7 +105,7 @@ this.requestsBeforeWindow = requests.getAsLong();
             collect(true);
         } else if (used - liveBytes > Math.max(2 * liveBytes, spacious ? LARGE_GARBAGE_BYTES : SMALL_GARBAGE_BYTES)) {
             // Under load the same pause also grows the heap, which saves a second one.
-collect(spacious || excess > 0);
+            collect(spacious || excess > 0);
         }
     }
 
@@ -112,14 +113,14 @@ collect(spacious || excess > 0);
         windowCollections += recent;
         windowTicks++;
         long served = requests.getAsLong();
-// Collections reveal the load that is not counted, such as watches and lease renewals.
-boolean busy = served - requestsBeforeWindow > QUIET_REQUESTS || windowCollections > 1;
+        // Collections reveal the load that is not counted, such as watches and lease renewals.
+        boolean busy = served - requestsBeforeWindow > QUIET_REQUESTS || windowCollections > 1;
         if (!busy && windowTicks < QUIET_TICKS) {
             return false;
         }
         windowCollections = 0;
         windowTicks = 0;
-requestsBeforeWindow = served;
+        requestsBeforeWindow = served;
         return !busy;
     }
 

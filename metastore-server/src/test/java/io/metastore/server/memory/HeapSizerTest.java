@@ -12,10 +12,11 @@ class HeapSizerTest {
     private final List<String> actions = new ArrayList<>();
     private long used = LIVE;
     private long collections;
-private long requests;
-private int requestsPerTick;
+    private long requests;
+    private int requestsPerTick;
     private boolean largeRequest;
-    private final HeapSizer sizer = new HeapSizer(new FakeHeap(), () -> requests, () -> largeRequest, () -> actions.add("release"));
+    private final HeapSizer sizer =
+            new HeapSizer(new FakeHeap(), () -> requests, () -> largeRequest, () -> actions.add("release"));
 
     private final class FakeHeap implements HeapSizer.Heap {
         private boolean spacious;
@@ -58,7 +59,7 @@ private int requestsPerTick;
         for (int i = 0; i < ticks; i++) {
             collections += collectionsPerTick;
             requests += requestsPerTick;
-sizer.tick();
+            sizer.tick();
         }
     }
 
@@ -91,15 +92,15 @@ sizer.tick();
         assertThat(actions).containsExactly("shrink");
     }
 
-@Test
-void requestsWithoutCollectionsAreNotIdleness() {
-run(100, 20);
-requestsPerTick = 5;
-run(1000, 0);
-assertThat(actions).containsExactly("grow");
+    @Test
+    void requestsWithoutCollectionsAreNotIdleness() {
+        run(100, 20);
+        requestsPerTick = 5;
+        run(1000, 0);
+        assertThat(actions).containsExactly("grow");
 
-requestsPerTick = 1;
-run(30, 0);
-assertThat(actions).containsExactly("grow", "shrink", "release");
-}
+        requestsPerTick = 1;
+        run(30, 0);
+        assertThat(actions).containsExactly("grow", "shrink", "release");
+    }
 }

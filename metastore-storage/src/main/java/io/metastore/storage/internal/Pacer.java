@@ -17,9 +17,9 @@ public final class Pacer {
     private static final long MAX_REST_NANOS = 2_000_000;
 
     /** A long pause during a rest must not suspend pacing for long. */
-private static final long MAX_CREDIT_NANOS = 20_000_000;
+    private static final long MAX_CREDIT_NANOS = 20_000_000;
 
-/** Clients count as active for this long after a request. */
+    /** Clients count as active for this long after a request. */
     private static final long ACTIVE_NANOS = 200_000_000;
 
     private final LongSupplier requests;

@@ -1,7 +1,5 @@
 package io.metastore.storage.mvcc;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
@@ -27,7 +25,9 @@ import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import io.metastore.storage.mvcc.internal.txn.StoreState;
 import io.metastore.storage.mvcc.internal.txn.TombstoneChunk;
 import io.metastore.storage.mvcc.internal.txn.TrackedBatch;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -200,8 +200,8 @@ public final class WriteTxn implements ReadView {
                 // The first values stay, so that a small deletion with prev_kv does not read them again.
                 keptBytes += head.keyValueLength();
                 boolean large = stagedRevision != 0 && count > maxChunkBytes / CHUNK_BYTES_PER_DELETED_KEY;
-delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), large, deleted);
-count++;
+                delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), large, deleted);
+                count++;
             }
             return true;
         }
@@ -210,23 +210,23 @@ count++;
     /** Like {@link #deleteRange} for each of the keys, which must be strictly ascending. */
     public void deleteKeys(Iterator<Key> keys, Consumer<Head> deleted) {
         Deque<Key> ahead = new ArrayDeque<>();
-long aheadBytes = 0;
-while (aheadBytes <= maxChunkBytes && keys.hasNext()) {
-ahead.add(keys.next());
-aheadBytes += CHANGE_BYTES + 11L * ahead.getLast().length();
-}
-// These keys will not fit one chunk, so the faster path for staged batches can begin at once.
-boolean large = keys.hasNext();
-while (!ahead.isEmpty() || keys.hasNext()) {
-List<Key> page = new ArrayList<>();
-long bytes = 0;
-while (page.size() < LOOKUP_KEYS && bytes < LOOKUP_KEY_BYTES && (!ahead.isEmpty() || keys.hasNext())) {
-Key key = ahead.isEmpty() ? keys.next() : ahead.remove();
-page.add(key);
-bytes += key.length();
-}
-done += page.size();
-operations.deletes.add(page.size());
+        long aheadBytes = 0;
+        while (aheadBytes <= maxChunkBytes && keys.hasNext()) {
+            ahead.add(keys.next());
+            aheadBytes += CHANGE_BYTES + 11L * ahead.getLast().length();
+        }
+        // These keys will not fit one chunk, so the faster path for staged batches can begin at once.
+        boolean large = keys.hasNext();
+        while (!ahead.isEmpty() || keys.hasNext()) {
+            List<Key> page = new ArrayList<>();
+            long bytes = 0;
+            while (page.size() < LOOKUP_KEYS && bytes < LOOKUP_KEY_BYTES && (!ahead.isEmpty() || keys.hasNext())) {
+                Key key = ahead.isEmpty() ? keys.next() : ahead.remove();
+                page.add(key);
+                bytes += key.length();
+            }
+            done += page.size();
+            operations.deletes.add(page.size());
             for (KeyVersion head : newestOf(page)) {
                 if (!head.isTombstone()) {
                     delete(head, large, deleted);
@@ -496,7 +496,7 @@ operations.deletes.add(page.size());
     }
 
     private void putNewestVersions() {
-assert tombstones.heapBytes() == 0 : "tombstones must be staged on their own";
+        assert tombstones.heapBytes() == 0 : "tombstones must be staged on their own";
         for (PendingKeys.Version version : pending.all()) {
             store.keys().put(batch, version.head());
         }

@@ -155,26 +155,29 @@ class StagedBatchTest {
         }
     }
 
-@Test
-void deletingAdjacentKeysAndTheirRowsNeedsFewLookupsAndRollsBack() {
-List<Key> keys = IntStream.range(0, KEYS).mapToObj(i -> Key.of("a" + i)).sorted().toList();
-store.apply(txn -> {
-putAll(txn, "a");
-// Some deleted rows do not exist.
-keys.stream().filter(key -> key.length() > 3).forEach(key -> txn.batch().put(Bucket.LEASE_KEY, key.bytes(), key.bytes()));
-});
-store.reopen(StoreFixture.CONFIG.withCache(0, 0));
-List<String> rows = rows(engine);
-AtomicInteger lookups = new AtomicInteger();
-engine.beforeGet = lookups::incrementAndGet;
-WriteTxn txn = store.mvcc.writer();
-txn.limitChunks(100_000);
+    @Test
+    void deletingAdjacentKeysAndTheirRowsNeedsFewLookupsAndRollsBack() {
+        List<Key> keys =
+                IntStream.range(0, KEYS).mapToObj(i -> Key.of("a" + i)).sorted().toList();
+        store.apply(txn -> {
+            putAll(txn, "a");
+            // Some deleted rows do not exist.
+            keys.stream().filter(key -> key.length() > 3).forEach(key -> txn.batch()
+                    .put(Bucket.LEASE_KEY, key.bytes(), key.bytes()));
+        });
+        store.reopen(StoreFixture.CONFIG.withCache(0, 0));
+        List<String> rows = rows(engine);
+        AtomicInteger lookups = new AtomicInteger();
+        engine.beforeGet = lookups::incrementAndGet;
+        WriteTxn txn = store.mvcc.writer();
+        txn.limitChunks(100_000);
 
-txn.deleteKeys(keys.iterator(), head -> txn.batch().delete(Bucket.LEASE_KEY, head.key().bytes()));
+        txn.deleteKeys(keys.iterator(), head -> txn.batch()
+                .delete(Bucket.LEASE_KEY, head.key().bytes()));
 
-assertThat(lookups).hasValueLessThan(KEYS / 10);
-assertThat(rows(engine)).isNotEqualTo(rows);
-store.reopenAfterCrash();
-assertThat(rows(engine)).isEqualTo(rows);
-}
+        assertThat(lookups).hasValueLessThan(KEYS / 10);
+        assertThat(rows(engine)).isNotEqualTo(rows);
+        store.reopenAfterCrash();
+        assertThat(rows(engine)).isEqualTo(rows);
+    }
 }

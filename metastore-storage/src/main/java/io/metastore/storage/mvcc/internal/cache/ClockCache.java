@@ -1,10 +1,10 @@
 package io.metastore.storage.mvcc.internal.cache;
 
-import java.util.function.LongSupplier;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +20,8 @@ public final class ClockCache<K, V> {
     private static final int ENTRY_BYTES = 128;
     private static final int BYTES_PER_DECLINED_SLOT = 1 << 10;
     private static final int MAX_DECLINED_SLOTS = 1 << 20;
-private static final long REPLACED_BYTES_PER_SECOND = 4 << 20;
-private static final long REPLACED_BURST_BYTES = 16 << 20;
+    private static final long REPLACED_BYTES_PER_SECOND = 4 << 20;
+    private static final long REPLACED_BURST_BYTES = 16 << 20;
 
     private static final class Node<K, V> {
         final K key;
@@ -38,25 +38,25 @@ private static final long REPLACED_BURST_BYTES = 16 << 20;
     }
 
     private final long maxBytes;
-private final LongSupplier nanoTime;
+    private final LongSupplier nanoTime;
     private final Map<K, Node<K, V>> nodes = new ConcurrentHashMap<>();
     // Guarded by this.
     private final Deque<Node<K, V>> clock = new ArrayDeque<>();
     private long bytes;
-private double replaceableBytes = REPLACED_BURST_BYTES;
-private long refilledNanos;
+    private double replaceableBytes = REPLACED_BURST_BYTES;
+    private long refilledNanos;
     /** Logical time: counts offers to the full cache, and may wrap. Lookups read it without the lock. */
     private int now;
     /** Recently declined keys: the hash in the high half, the time in the low half. Allocated on first use. */
     private long[] declined = {};
 
     public ClockCache(long maxBytes) {
-this(maxBytes, System::nanoTime);
-}
+        this(maxBytes, System::nanoTime);
+    }
 
-ClockCache(long maxBytes, LongSupplier nanoTime) {
-this.nanoTime = nanoTime;
-this.refilledNanos = nanoTime.getAsLong();
+    ClockCache(long maxBytes, LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+        this.refilledNanos = nanoTime.getAsLong();
         this.maxBytes = maxBytes;
     }
 
@@ -133,21 +133,21 @@ this.refilledNanos = nanoTime.getAsLong();
             }
             nodes.remove(victim.key);
             bytes -= victim.bytes;
-replaceableBytes -= victim.bytes;
+            replaceableBytes -= victim.bytes;
         }
         declined[slot] = 0;
         return true;
     }
 
     private boolean mayReplace() {
-long nanos = nanoTime.getAsLong();
-double earned = (nanos - refilledNanos) / 1e9 * REPLACED_BYTES_PER_SECOND;
-replaceableBytes = Math.min((double) REPLACED_BURST_BYTES, replaceableBytes + earned);
-refilledNanos = nanos;
-return replaceableBytes > 0;
-}
+        long nanos = nanoTime.getAsLong();
+        double earned = (nanos - refilledNanos) / 1e9 * REPLACED_BYTES_PER_SECOND;
+        replaceableBytes = Math.min((double) REPLACED_BURST_BYTES, replaceableBytes + earned);
+        refilledNanos = nanos;
+        return replaceableBytes > 0;
+    }
 
-private void advanceClock() {
+    private void advanceClock() {
         Node<K, V> node = clock.remove();
         if (node.referenced) {
             node.referenced = false;

@@ -1,6 +1,5 @@
 package io.metastore.storage.mvcc.internal.txn;
 
-import java.util.ArrayList;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
@@ -13,9 +12,9 @@ import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.Meta;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -118,35 +117,47 @@ final class Staging {
 
     private byte[] undoRecord(List<TrackedBatch.Row> rows) {
         List<byte @Nullable []> fields = new ArrayList<>(3 * rows.size());
-int from = 0;
-for (int to = 1; to <= rows.size(); to++) {
-if (to == rows.size() || !rows.get(to).follows(rows.get(to - 1))) {
-addUndoFields(rows.subList(from, to), fields);
-from = to;
-}
-}
-int bytes = 0;
-for (byte[] field : fields) { bytes += Integer.BYTES + (field == null ? 0 : field.length); }
-ByteBuffer record = ByteBuffer.allocate(bytes);
-for (byte[] field : fields) {
-if (field == null) { record.putInt(ABSENT); } else { record.putInt(field.length).put(field); }
-}
-return record.array();
-}
+        int from = 0;
+        for (int to = 1; to <= rows.size(); to++) {
+            if (to == rows.size() || !rows.get(to).follows(rows.get(to - 1))) {
+                addUndoFields(rows.subList(from, to), fields);
+                from = to;
+            }
+        }
+        int bytes = 0;
+        for (byte[] field : fields) {
+            bytes += Integer.BYTES + (field == null ? 0 : field.length);
+        }
+        ByteBuffer record = ByteBuffer.allocate(bytes);
+        for (byte[] field : fields) {
+            if (field == null) {
+                record.putInt(ABSENT);
+            } else {
+                record.putInt(field.length).put(field);
+            }
+        }
+        return record.array();
+    }
 
-/** @param run ascending rows of one bucket, such as the keys of a lease */
-private void addUndoFields(List<TrackedBatch.Row> run, List<byte @Nullable []> fields) {
-Bucket bucket = run.get(0).bucket();
-byte[] name = bucket.name().getBytes(StandardCharsets.US_ASCII);
-try (AscendingReader stored = run.size() < AscendingReader.MIN_KEYS ? null : new AscendingReader(engine, bucket, run.get(0).key(), run.get(run.size() - 1).key())) {
-for (TrackedBatch.Row row : run) {
-byte[] value = stored == null ? null : stored.tryGet(row.key());
-fields.add(name);
-fields.add(row.key());
-fields.add(value == null ? engine.get(bucket, row.key()) : value);
-}
-}
-}
+    /** @param run ascending rows of one bucket, such as the keys of a lease */
+    private void addUndoFields(List<TrackedBatch.Row> run, List<byte @Nullable []> fields) {
+        Bucket bucket = run.get(0).bucket();
+        byte[] name = bucket.name().getBytes(StandardCharsets.US_ASCII);
+        try (AscendingReader stored = run.size() < AscendingReader.MIN_KEYS
+                ? null
+                : new AscendingReader(
+                        engine,
+                        bucket,
+                        run.get(0).key(),
+                        run.get(run.size() - 1).key())) {
+            for (TrackedBatch.Row row : run) {
+                byte[] value = stored == null ? null : stored.tryGet(row.key());
+                fields.add(name);
+                fields.add(row.key());
+                fields.add(value == null ? engine.get(bucket, row.key()) : value);
+            }
+        }
+    }
 
     private void undoRows(EngineBatch batch, long chunk) {
         byte[] stored = engine.get(Bucket.META, undoKey(chunk));
@@ -178,8 +189,6 @@ fields.add(value == null ? engine.get(bucket, row.key()) : value);
         engine.write(batch);
         batch.clear();
     }
-
-    
 
     private static byte[] take(ByteBuffer record, int length) {
         byte[] field = new byte[length];

@@ -1,6 +1,5 @@
 package io.metastore.storage.mvcc.internal.txn;
 
-import java.util.function.LongSupplier;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
@@ -18,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +34,7 @@ public final class StoreState {
     private final KvEngine engine;
     private final MvccConfig config;
     private final History history;
-private final LongSupplier reads;
+    private final LongSupplier reads;
     private final RecordCache cache;
     private final CurrentKeys keys;
     private final Staging staging;
@@ -54,7 +54,7 @@ private final LongSupplier reads;
     private final AtomicInteger epoch = new AtomicInteger();
 
     public StoreState(KvEngine engine, MvccConfig config, LongSupplier reads) {
-this.reads = reads;
+        this.reads = reads;
         this.engine = engine;
         this.config = config;
         this.history = new History(engine);
@@ -110,9 +110,11 @@ this.reads = reads;
     }
 
     /** Grows with every read and write. */
-public long activity() { return currentRevision + reads.getAsLong(); }
+    public long activity() {
+        return currentRevision + reads.getAsLong();
+    }
 
-public CommittedRows rows() {
+    public CommittedRows rows() {
         return rows;
     }
 

@@ -10,10 +10,10 @@ import java.util.List;
 public final class TrackedBatch implements EngineBatch {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Row(Bucket bucket, byte[] key) {
-boolean follows(Row previous) {
-return bucket == previous.bucket && Arrays.compareUnsigned(key, previous.key) > 0;
-}
-}
+        boolean follows(Row previous) {
+            return bucket == previous.bucket && Arrays.compareUnsigned(key, previous.key) > 0;
+        }
+    }
 
     private final EngineBatch target;
     private final List<Row> rows = new ArrayList<>();

@@ -1,8 +1,8 @@
 package io.metastore.storage.mvcc.internal.cache;
 
-import java.util.concurrent.atomic.AtomicLong;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ClockCacheTest {
@@ -50,22 +50,24 @@ class ClockCacheTest {
         return hits;
     }
 
-@Test
-void concurrentScansReplaceEntriesAtALimitedRate() {
-AtomicLong nanos = new AtomicLong();
-ClockCache<Integer, String> values = new ClockCache<>(32 << 20, nanos::get);
-assertThat(admittedByTwoScans(values, 1)).isEqualTo(31 + 16);
-assertThat(admittedByTwoScans(values, 1001)).isZero();
-nanos.addAndGet(1_000_000_000);
-assertThat(admittedByTwoScans(values, 2001)).isEqualTo(4);
-}
+    @Test
+    void concurrentScansReplaceEntriesAtALimitedRate() {
+        AtomicLong nanos = new AtomicLong();
+        ClockCache<Integer, String> values = new ClockCache<>(32 << 20, nanos::get);
+        assertThat(admittedByTwoScans(values, 1)).isEqualTo(31 + 16);
+        assertThat(admittedByTwoScans(values, 1001)).isZero();
+        nanos.addAndGet(1_000_000_000);
+        assertThat(admittedByTwoScans(values, 2001)).isEqualTo(4);
+    }
 
-private static int admittedByTwoScans(ClockCache<Integer, String> values, int firstKey) {
-int admitted = 0;
-for (int key = firstKey; key < firstKey + 500; key++) {
-for (int scan = 0; scan < 2 && values.get(key) == null; scan++) { values.offer(key, "value", 1 << 20); }
-admitted += values.get(key) == null ? 0 : 1;
-}
-return admitted;
-}
+    private static int admittedByTwoScans(ClockCache<Integer, String> values, int firstKey) {
+        int admitted = 0;
+        for (int key = firstKey; key < firstKey + 500; key++) {
+            for (int scan = 0; scan < 2 && values.get(key) == null; scan++) {
+                values.offer(key, "value", 1 << 20);
+            }
+            admitted += values.get(key) == null ? 0 : 1;
+        }
+        return admitted;
+    }
 }

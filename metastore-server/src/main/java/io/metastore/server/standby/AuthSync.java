@@ -40,7 +40,7 @@ final class AuthSync {
     void poll(Source source) {
         source.scope().locked(lock, () -> {
             if (!isCurrent(source)) {
-                space.withSnapshot(source, this::copy);
+                space.withSnapshot(source, this::update);
             }
         });
     }
@@ -49,7 +49,7 @@ final class AuthSync {
     void refresh(Source source) {
         poll(source);
         if (missesPasswordChanges()) {
-            source.scope().locked(lock, () -> space.withSnapshot(source, this::copy));
+            source.scope().locked(lock, () -> space.withSnapshot(source, this::update));
         }
     }
 
@@ -126,7 +126,13 @@ final class AuthSync {
                 });
     }
 
-    void copy(EtcdSnapshotReader snapshot) throws IOException {
+    private void update(EtcdSnapshotReader snapshot) throws IOException {
+EtcdSnapshotReader.Auth theirs = snapshot.auth();
+Continuity.requireAuth(local.state(), theirs);
+replace(theirs);
+}
+
+void copy(EtcdSnapshotReader snapshot) throws IOException {
         replace(snapshot.auth());
     }
 

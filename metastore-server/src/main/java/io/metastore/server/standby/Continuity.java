@@ -86,12 +86,8 @@ final class Continuity {
 
     /** Compares all history that both sides have, and checks that each later change can follow from the local keys. */
     void require(EtcdSnapshotReader snapshot, Scope scope) throws IOException {
-        AuthState auth = state.auth().state();
-        EtcdSnapshotReader.Auth theirAuth = snapshot.auth();
-        if (auth.enabled() && !theirAuth.enabled() && theirAuth.revision() < auth.revision()) {
-            throw StandbyException.diverged("its users and roles predate the enabling of auth");
-        }
-        CompactionMarks marks = snapshot.compaction();
+        requireAuth(state.auth().state(), snapshot.auth());
+CompactionMarks marks = snapshot.compaction();
         long knownBump = store.readRows(RevisionBump::read);
         Consumer<SourceRecord> missing = ours -> requireCompacted(ours, marks);
         try (LocalHistory local = new LocalHistory(store, 0)) {
@@ -115,7 +111,17 @@ final class Continuity {
         }
     }
 
-    private void requireCompacted(SourceRecord ours, CompactionMarks marks) {
+    /** Every auth change raises the auth revision, except for enabling auth. */
+static void requireAuth(AuthState ours, EtcdSnapshotReader.Auth theirs) {
+boolean disabled = ours.enabled() && !theirs.enabled();
+boolean differs = disabled || !ours.users().equals(theirs.users()) || !ours.roles().equals(theirs.roles());
+// Without a root user, the standby has enabled auth by itself.
+if ((differs && theirs.revision() < ours.revision()) || (disabled && theirs.revision() == ours.revision() && !ours.lacksAdministrator())) {
+throw StandbyException.diverged("its auth state is older than the standby's");
+}
+}
+
+private void requireCompacted(SourceRecord ours, CompactionMarks marks) {
         if (ours.getRevision() > Math.max(marks.scheduled(), store.compactedRevision())
                 || (marks.scheduled() <= localRevision && LocalHistory.isLive(store, ours))) {
             throw StandbyException.diverged("its snapshot lacks a change of revision " + ours.getRevision());

@@ -102,12 +102,16 @@ final class Fence {
         change(source, AlarmAction.ACTIVATE, sealId);
     }
 
-    /** Whether the source has a fence or the seal of this standby. */
-    boolean holds(Source source) {
-        return inspect(source).stream().anyMatch(alarm -> alarm.getMemberID() == sealId) || mayBeRaised();
-    }
+    /** Completes a committed promotion. Returns false if the operator has lifted the fence. */
+boolean sealIfRaised(Source source) {
+boolean sealed = inspect(source).stream().anyMatch(alarm -> alarm.getMemberID() == sealId);
+if (!sealed && mayBeRaised()) {
+seal(source);
+}
+return sealed || mayBeRaised();
+}
 
-    void lift(Source source) {
+void lift(Source source) {
         source.current();
         raised.forEach(alarm -> change(source, AlarmAction.DEACTIVATE, alarm));
         raised.clear();

@@ -32,13 +32,14 @@ import org.slf4j.LoggerFactory;
 final class PreviousStates {
     private static final Logger LOG = LoggerFactory.getLogger(PreviousStates.class);
     private static final Pattern NAME = Pattern.compile("revision-(\\d{1,19})\\.db");
-    private static final int MAX_FILES = 3;
+    private static final int KEPT_FILES = 3;
+private static final int MAX_FILES = 10;
     private static final int CHUNK_BYTES = 256 << 10;
 
-    /** The oldest file is kept this long, so that a series of seeds cannot evict the state before the first. */
-    private static final Duration OLDEST_RETENTION = Duration.ofDays(7);
+    /** Any file may be the one that matters, so a series of seeds must not evict it before the operator can react. */
+private static final Duration MIN_AGE = Duration.ofDays(1);
 
-    private final Path directory;
+private final Path directory;
     private final String member;
 
     PreviousStates(Path dataDir, String member) {
@@ -46,24 +47,41 @@ final class PreviousStates {
         this.member = member;
     }
 
-    /** Returns once the state is durable. The file of an earlier attempt stays, because it has the older leases and users. */
+    /** Throws unless {@link #save} has a place for its file, and the disk has this many more bytes. */
+void requireCapacity(StateMachine state, LocalSpace space, long otherBytes) throws IOException {
+if (Files.isRegularFile(fileOf(state))) {
+return;
+}
+prune();
+if (list().size() >= MAX_FILES) {
+throw new StandbyException("the standby has saved " + MAX_FILES + " states within a day: move or delete some in " + directory);
+}
+space.requireDisk(2 * state.dbSizeInUse() + otherBytes);
+}
+
+private Path fileOf(StateMachine state) {
+return directory.resolve("revision-" + state.store().currentRevision() + ".db");
+}
+
+/** Returns once the state is durable. The file of an earlier attempt stays, because it has the older leases and users. */
     void save(StateMachine state, LocalSpace space, Scope scope) {
-        Path file = directory.resolve("revision-" + state.store().currentRevision() + ".db");
-        try {
-            if (!Files.isRegularFile(file)) {
+        Path file = fileOf(state);
+try {
+requireCapacity(state, space, 0);
+if (!Files.isRegularFile(file)) {
                 Files.createDirectories(directory, OwnerOnly.directory(directory));
                 Fsync.force(directory.resolveSibling("."));
                 Location.of(directory).deleteIncomplete();
                 try (Backup backup =
                         state.backup(Version.storage(state.members().clusterVersion()))) {
-                    space.requireDisk(2 * backup.totalBytes());
+                    
                     write(backup, file, scope);
                 }
-                LOG.warn("saved the standby's state before seeding again file={}", file);
+                LOG.warn("saved the standby's state, which the source may lack file={}", file);
             }
             prune();
         } catch (IOException failure) {
-            throw new StandbyException("cannot save the standby's state before seeding again: " + failure);
+            throw new StandbyException("cannot save the standby's state: " + failure);
         }
     }
 
@@ -103,10 +121,9 @@ final class PreviousStates {
 
     private void prune() throws IOException {
         List<PreviousState> states = list();
-        while (states.size() > MAX_FILES) {
-            boolean expired = System.currentTimeMillis() - states.get(0).getSavedMillis() > OLDEST_RETENTION.toMillis();
-            Path file = Path.of(states.remove(expired ? 0 : 1).getPath());
-            Files.deleteIfExists(file);
+        while (states.size() > KEPT_FILES && System.currentTimeMillis() - states.get(0).getSavedMillis() > MIN_AGE.toMillis()) {
+Path file = Path.of(states.remove(0).getPath());
+Files.deleteIfExists(file);
             LOG.info("deleted a previous state of the standby file={}", file);
         }
     }

@@ -121,30 +121,38 @@ final class Promoter {
 
     private void requireLost(Scope scope) {
         Optional<String> sign = addresses.signOfLife(scope);
-        if (sign.isPresent()) {
-            throw new StandbyException(
-                    diagnose(sign.get(), scope) + ", or add --ignore-source at the risk of two writable clusters");
-        }
-    }
+String detail = "";
+// A request explains more than a connection, and may reach the source through an HTTP proxy.
+if (probe != null) {
+StandbyException failure = failureOfRead(probe, scope);
+if (failure == null) {
+throw refusal("is running: " + (state.standby().getStopReason().isEmpty() ? "use --fence" : "stop it"));
+}
+if (failure.isAccessDenied()) {
+throw refusal("is running (" + failure.reason() + "): correct the credentials");
+}
+detail = "; " + failure.reason();
+}
+if (sign.isPresent()) {
+throw refusal("may be running (" + sign.get() + detail + "): stop it or correct the --standby-* flags");
+}
+scope.check(); // a probe that was cut short proves nothing
+}
 
-    private String diagnose(String sign, Scope scope) {
-        String evidence = sign;
-        if (probe != null) {
-            try {
-                probe.query(state.standby().getSourceClusterId(), scope, Source::current);
-                return "the source is running: "
-                        + (state.standby().getStopReason().isEmpty() ? "use --fence" : "stop it");
-            } catch (StandbyException failure) {
-                if (failure.isAccessDenied()) {
-                    return "the source is running (" + failure.reason() + "): correct the credentials";
-                }
-                evidence += "; " + failure.reason();
-            }
-        }
-        return "the source may be running (" + evidence + "): stop it or correct the --standby-* flags";
-    }
+private @Nullable StandbyException failureOfRead(SourceProbe source, Scope scope) {
+try {
+source.query(state.standby().getSourceClusterId(), scope, Source::current);
+return null;
+} catch (StandbyException failure) {
+return failure;
+}
+}
 
-    /** Reports an earlier promotion. The operator may have returned to the source since then. */
+private static StandbyException refusal(String finding) {
+return new StandbyException("the source " + finding + ", or add --ignore-source at the risk of two writable clusters");
+}
+
+/** Reports an earlier promotion. The operator may have returned to the source since then. */
     private PromoteResponse.Builder repeat(Scope scope) {
         StandbyState promoted = state.standby();
         if (promoted.getPromotionBump() > 0) {
@@ -175,7 +183,7 @@ final class Promoter {
         if (!promoted.getFenced()) {
             return Optional.empty();
         }
-        return new Fence(promoted.getId()).holds(source)
+        return new Fence(promoted.getId()).sealIfRaised(source)
                 ? Optional.empty()
                 : Optional.of("the fence on the source was lifted");
     }

@@ -26,7 +26,8 @@ final class Session {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration FENCE_INTERVAL = Duration.ofSeconds(10);
-    private static final Duration DRAIN_TIME = Duration.ofSeconds(1);
+    private static final Duration MEMBERS_INTERVAL = Duration.ofSeconds(30);
+private static final Duration DRAIN_TIME = Duration.ofSeconds(1);
     private static final String KEYS_TASK = "copy keys";
     private static final String AUTH_TASK = "copy users and roles";
 
@@ -58,6 +59,8 @@ final class Session {
     private final ReentrantLock promotion = new ReentrantLock(true);
     private volatile boolean seeding;
     private volatile boolean following;
+private volatile boolean compared;
+private volatile long sourceRevision;
     private volatile Duration seedTime = Duration.ZERO;
     private volatile boolean awaitsFirstAuthCheck;
 
@@ -80,7 +83,7 @@ final class Session {
         this.verifyInterval = verifyInterval;
         leases = new LeaseSync(state.leases(), log, space);
         auth = new AuthSync(state.auth(), log, space);
-        verifier = new Verifier(state.store(), log);
+        verifier = new Verifier(state.store(), log, this::saveAtFirstMismatch);
     }
 
     boolean isSeeding() {
@@ -130,11 +133,10 @@ final class Session {
     }
 
     private void copy(boolean needsSnapshot) {
-        SourceInfo.requireSameCluster(source);
+        
         log.commit(StandbyStep.newBuilder().setAttach(source.current().getClusterId()));
-        repeat(
-                "roll back an interrupted promotion",
-                Duration.ZERO,
+        liftAbandonedFence();
+repeat("roll back an interrupted promotion", FENCE_INTERVAL,
                 FENCE_INTERVAL,
                 () -> scope.locked(promotion, this::liftAbandonedFence));
         try {
@@ -142,23 +144,35 @@ final class Session {
         } catch (IOException failure) {
             throw StandbyException.of(failure);
         } catch (StandbyException failure) {
-            if (failure.kind() == StandbyException.Kind.DIVERGED) {
-                log.commit(StandbyStep.newBuilder().setStop(failure.reason()));
-            }
-            throw failure;
-        }
-    }
+            stopIfDiverged(failure);
+throw failure;
+}
+}
 
-    private void follow(boolean needsSnapshot) throws IOException {
+private void stopIfDiverged(StandbyException failure) {
+if (failure.kind() == StandbyException.Kind.DIVERGED) {
+log.commit(StandbyStep.newBuilder().setStop(failure.reason()));
+}
+}
+
+private long readSourceRevision() {
+sourceRevision = source.current().getRevision();
+return sourceRevision;
+}
+
+private void follow(boolean needsSnapshot) throws IOException {
         long local = state.store().currentRevision();
-        long remote = source.current().getRevision();
+        long remote = readSourceRevision();
         if (remote < local) {
             throw StandbyException.diverged("it is at revision " + remote + ", and the standby at " + local);
         }
         lag.observe(remote);
         boolean etcd = SourceInfo.isEtcd(source);
-        boolean seeds = needsSnapshot
-                || source.isCompacted(local)
+        boolean hasGap = source.isCompacted(local);
+if (hasGap && !Standby.isIncomplete(state)) {
+files.previous().requireCapacity(state, space, SourceInfo.bytesInUse(source)); // before the source sends a snapshot in vain
+}
+boolean seeds = needsSnapshot || hasGap
                 || (etcd && Backlog.isTooLarge(state, source, remote - local));
         // The watch starts first, so that the changes during a seed never become a backlog on the source.
         try (SourceWatch watch = new SourceWatch(source, etcd, seeds ? 0 : local + 1, space)) {
@@ -170,7 +184,7 @@ final class Session {
                 throw StandbyException.needsSnapshot("the source has compacted revision " + local);
             }
             watch.requireOpen();
-            files.addresses().remember(true);
+            
             startTasks();
             RecordWriter writer = new RecordWriter(log, bytes -> awaitAdmission(bytes, () -> {}));
             new EventCopier(state.store().currentRevision(), source, watch, writer, leases).run();
@@ -179,7 +193,7 @@ final class Session {
 
     /** A failed watch closes the session, but only after a seed in progress and a moment for the last events. */
     private void receive(SourceWatch watch) {
-        StandbyException failure = watch.receive(lag::sourceRevision);
+        StandbyException failure = watch.receive(() -> sourceRevision);
         scope.until(() -> following);
         long start = System.nanoTime();
         scope.until(() -> watch.isDrained() || System.nanoTime() - start > DRAIN_TIME.toNanos());
@@ -251,28 +265,49 @@ final class Session {
         }
     }
 
-    /** After a mismatch, the history may hold the last copy of a value. */
-    private void followCompaction() {
-        if (state.standby().getMismatchRevision() == 0) {
-            verifier.followCompaction(source);
+    /** Later writes can make the keys equal again, and compactions then erase the values that differed. */
+private void saveAtFirstMismatch() {
+try {
+if (state.standby().getMismatchRevision() == 0) {
+files.previous().save(state, space, scope);
+}
+} catch (StandbyException failure) {
+LOG.error("cannot save the standby's state at a mismatch error={}", failure.reason());
+}
+}
+
+private void storeAddresses() {
+try {
+files.addresses().confirm(SourceInfo.clientUrls(source));
+} catch (IOException failure) {
+throw StandbyException.of(failure);
+}
+}
+
+/** Until all keys have matched the source or its snapshot, the history may hold the last copy of a value. */
+private void followCompaction() {
+if ((compared || !seedTime.isZero()) && state.standby().getMismatchRevision() == 0) {
+verifier.followCompaction(source);
         }
     }
 
     private void startTasks() {
         boolean unverified = seeding || state.standby().getVerifiedRevision() == 0;
-        lag.open();
-        spawn(() -> lag.probe(() -> source.current().getRevision()));
+        Duration firstComparison = Verifier.isSmall(source) ? POLL_INTERVAL : FIRST_COMPARISON;
+lag.open();
+        spawn(() -> lag.probe(this::readSourceRevision));
         repeat("copy leases", Duration.ZERO, POLL_INTERVAL, () -> leases.poll(source));
         repeat("follow compactions", Duration.ZERO, POLL_INTERVAL, this::followCompaction);
         repeat("copy new leases", Duration.ZERO, Scope.POLL, () -> leases.queryNamed(source));
-        awaitsFirstAuthCheck = true;
+        repeat("store the source's addresses", Duration.ZERO, MEMBERS_INTERVAL, this::storeAddresses);
+awaitsFirstAuthCheck = true;
         repeat(AUTH_TASK, Duration.ZERO, AUTH_INTERVAL, () -> {
             auth.poll(source);
             awaitsFirstAuthCheck = false;
         });
         repeat(
                 "verify",
-                unverified ? Duration.ZERO : Comparators.min(verifyInterval, FIRST_COMPARISON),
+                unverified ? Duration.ZERO : Comparators.min(verifyInterval, firstComparison),
                 verifyInterval,
                 () -> scope.locked(periodicComparison, this::verifyAll));
         following = true;
@@ -285,6 +320,7 @@ final class Session {
         leases.refresh(source);
         auth.refresh(source);
         verifier.verify(source);
+compared = true;
     }
 
     private void repeat(String name, Duration delay, Duration interval, Runnable task) {
@@ -297,7 +333,8 @@ final class Session {
                     task.run();
                     problems.remove(name);
                 } catch (CallException | StandbyException failure) {
-                    // The watch and the lag probe detect a broken connection.
+                    stopIfDiverged(StandbyException.of(failure));
+// The watch and the lag probe detect a broken connection.
                     scope.check();
                     report(name, StandbyException.of(failure).reason());
                     pause = Comparators.min(interval, FIRST_COMPARISON);

@@ -1,5 +1,10 @@
 package io.metastore.server.standby;
 
+import io.grpc.StatusRuntimeException;
+import io.metastore.api.EtcdException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.api.log.HashComparison;
@@ -32,7 +37,8 @@ final class SessionLoop implements AutoCloseable {
     /** Lets the clients move before both clusters hash. */
     private static final Duration FINAL_HASH_DELAY = Duration.ofSeconds(1);
 
-    private static final long CLOSE_SECONDS = 5;
+    private static final Duration ADDRESS_INTERVAL = Duration.ofSeconds(2);
+private static final long CLOSE_SECONDS = 5;
 
     private final StandbyConfig config;
     private final Replica replica;
@@ -41,6 +47,7 @@ final class SessionLoop implements AutoCloseable {
     private final LocalFiles files;
     private final ThreadFactory threads;
     private final CallTimer timer;
+private final LeaderCall addresses;
     private final Thread thread;
     private final Scope lifetime = new Scope(() -> {});
     private final AtomicInteger connections = new AtomicInteger();
@@ -50,6 +57,7 @@ final class SessionLoop implements AutoCloseable {
     // Confined to the loop's thread.
     private Duration pause = MIN_PAUSE;
     private long needsSnapshotInTerm;
+private long addressesCopiedNanos = System.nanoTime();
     private Duration seedPause = MIN_PAUSE;
 
     SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalFiles files, ThreadFactory threads) {
@@ -60,6 +68,7 @@ final class SessionLoop implements AutoCloseable {
         this.files = files;
         this.threads = threads;
         timer = new CallTimer(threads);
+addresses = LeaderCall.register(replica, "StandbyAddresses", request -> CompletableFuture.completedFuture(String.join("\n", files.addresses().confirmed()).getBytes(StandardCharsets.UTF_8)));
         thread = threads.newThread(this::run);
     }
 
@@ -117,15 +126,17 @@ final class SessionLoop implements AutoCloseable {
     }
 
     private void run() {
-        try {
+boolean promotedEarlier = !state.standby().getActive();
+try {
             while (canFollow()) {
                 Leadership leadership = replica.raft().leadership();
                 if (leadership.self() && leadership.ready()) {
                     record(follow(leadership.term()), leadership.term());
                 } else {
                     failure = null;
-                    pause = MIN_PAUSE;
-                }
+pause = MIN_PAUSE;
+copyAddresses();
+}
                 lifetime.sleep(pause);
             }
             if (state.standby().getActive()) {
@@ -133,14 +144,48 @@ final class SessionLoop implements AutoCloseable {
                         "standby has stopped following and keeps its data reason={}",
                         state.standby().getStopReason());
             } else {
-                verifyFinalRevision();
-            }
+if (!promotedEarlier) {
+verifyFinalRevision();
+lifetime.sleep(Standby.PROMOTION_GRACE);
+}
+sealFence();
+}
         } catch (StandbyException stopping) {
             LOG.debug("standby closed", stopping);
         }
     }
 
-    /** Hashes the revisions that arrived between the last comparison and the fence. */
+    /** A follower may lead only after the source is lost, and must know all its members then. */
+private void copyAddresses() {
+if (System.nanoTime() - addressesCopiedNanos < ADDRESS_INTERVAL.toNanos()) {
+return;
+}
+addressesCopiedNanos = System.nanoTime();
+try {
+String urls = new String(lifetime.await(addresses.call(new byte[0], ADDRESS_INTERVAL)), StandardCharsets.UTF_8);
+if (!urls.isEmpty()) {
+files.addresses().store(urls.lines().toList());
+}
+} catch (StatusRuntimeException | EtcdException unavailableOrOld) {
+LOG.debug("the leader did not report the source's addresses", unavailableOrOld);
+} catch (IOException unwritable) {
+LOG.warn("cannot store the source's addresses error={}", unwritable.toString());
+}
+}
+
+/** Every member tries this, because the promoting leader may have crashed before its seal. */
+private void sealFence() {
+if (!state.standby().getFenced()) {
+return;
+}
+try (Source source = connect(lifetime)) {
+new Fence(state.standby().getId()).sealIfRaised(source);
+} catch (RuntimeException failed) {
+LOG.info("cannot check the fence on the former source error={}", failed.getMessage());
+}
+}
+
+/** Hashes the revisions that arrived between the last comparison and the fence. */
     private void verifyFinalRevision() {
         StandbyState promoted = state.standby();
         long revision = promoted.getPromotedRevision();

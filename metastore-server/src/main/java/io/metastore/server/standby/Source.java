@@ -66,7 +66,7 @@ final class Source implements AutoCloseable {
     }
 
     /**
-     * Connects to the first healthy endpoint.
+     * Connects to the first healthy endpoint, and checks its cluster ID.
      *
      * @param attempt rotates the endpoints, so that one bad member cannot fail every attempt
      * @param clusterId the ID that responses must have; 0 for that of the first response
@@ -79,12 +79,12 @@ final class Source implements AutoCloseable {
         FailoverRouter router = FailoverRouter.start(endpoints, tlsOf(config), timer.executor());
         try {
             Route route = awaitRoute(router, scope);
-            return new Source(
-                    router,
-                    new Invoker(() -> route, timer, login, TIMEOUT).whileReceiving(),
+            Source source = new Source(router, new Invoker(() -> route, timer, login, TIMEOUT).whileReceiving(),
                     scope,
                     new AtomicLong(clusterId),
                     new AtomicInteger());
+SourceInfo.requireSameCluster(source);
+return source;
         } catch (RuntimeException failure) {
             router.close();
             throw failure;

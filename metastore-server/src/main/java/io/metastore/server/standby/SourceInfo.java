@@ -1,5 +1,9 @@
 package io.metastore.server.standby;
 
+import io.metastore.api.rpc.ClusterGrpc;
+import io.metastore.api.rpc.MemberListRequest;
+import io.metastore.api.rpc.MemberListResponse;
+import java.util.List;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -72,7 +76,13 @@ final class SourceInfo {
         }
     }
 
-    static long bytesInUse(Source source) {
+    static List<String> clientUrls(Source source) {
+MemberListResponse list = source.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+source.checked(list.getHeader());
+return list.getMembersList().stream().flatMap(member -> member.getClientURLsList().stream()).toList();
+}
+
+static long bytesInUse(Source source) {
         return source.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
                 .getDbSizeInUse();
     }

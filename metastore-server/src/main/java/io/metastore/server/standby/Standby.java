@@ -127,7 +127,10 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             LOG.warn(
                     "ignoring --standby-of, because this cluster was promoted revision={}",
                     state.standby().getPromotedRevision());
-        } else {
+if (state.standby().getFenced()) {
+startLoop(flags); // only seals the fence
+}
+} else {
             try {
                 Source.checkCredentials(flags);
             } catch (IllegalArgumentException unusable) {
@@ -137,10 +140,14 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             flags.key().ifPresent(SecretFiles::warnIfShared);
             begin();
             files.addresses().remember(isIncomplete(state));
-            SessionLoop started = new SessionLoop(flags, replica, lag, files, threads.sessions());
+            startLoop(flags);
+}
+}
+
+private void startLoop(StandbyConfig flags) {
+SessionLoop started = new SessionLoop(flags, replica, lag, files, threads.sessions());
             loop = started;
             started.start();
-        }
     }
 
     /** Without its source, a standby that enabled auth before it had copied a root user could never be promoted. */

@@ -96,11 +96,10 @@ final class Switchover {
 
     private void seal() {
         try (Source source = loop.connect(loop.lifetime().within(SEAL_TIMEOUT, "sealing the fence"))) {
-            source.current();
             fence.seal(source);
         } catch (RuntimeException failure) {
             notes.add("The fence could not be sealed (" + failure.getMessage()
-                    + "), so start no older copy of this standby: it would lift the fence.");
+                    + "), so an older copy of this standby would lift it. Repeat the command.");
         }
     }
 

@@ -26,13 +26,16 @@ final class Verifier {
 
     private final MvccStore store;
     private final StepLog log;
+private final Runnable onMismatch;
 
     /** The local hash uses the source's compact revision, so the standby must not compact further meanwhile. */
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private volatile OptionalLong matchedNanos = OptionalLong.empty();
 
-    Verifier(MvccStore store, StepLog log) {
+    /** @param onMismatch runs before a mismatch is committed */
+Verifier(MvccStore store, StepLog log, Runnable onMismatch) {
+this.onMismatch = onMismatch;
         this.store = store;
         this.log = log;
     }
@@ -82,6 +85,9 @@ final class Verifier {
     }
 
     private void commit(HashComparison result) {
+if (!result.getEqual()) {
+onMismatch.run();
+}
         log.commit(StandbyStep.newBuilder().setComparison(result));
         if (result.getEqual()) {
             matchedNanos = OptionalLong.of(System.nanoTime());

@@ -1,5 +1,6 @@
 package io.metastore.server.standby;
 
+import io.metastore.api.standby.PreviousState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -164,21 +165,23 @@ class SeedTest {
     }
 
     @Test
-    void keepsTheNewestPreviousStatesAndForAWeekTheOldest() throws Exception {
+    void keepsEachPreviousStateForADayAndTheNewestThreeLonger() throws Exception {
         PreviousStates previous = new PreviousStates(directory, "m");
         Runnable save = () -> {
             put("a", 1);
             previous.save(source, new LocalSpace(source, directory, null, 0, () -> 1), new Scope(() -> {}));
         };
-        IntStream.range(0, 5).forEach(i -> save.run());
-        assertThat(previous.list()).extracting(saved -> saved.getRevision()).containsExactly(2L, 5L, 6L);
+        IntStream.range(0, 10).forEach(i -> save.run());
+assertThatThrownBy(save::run).hasMessageContaining("10 states within a day");
 
-        Files.setLastModifiedTime(Path.of(previous.list().get(0).getPath()), FileTime.fromMillis(1000));
-        save.run();
-        assertThat(previous.list()).extracting(saved -> saved.getRevision()).containsExactly(5L, 6L, 7L);
-    }
+for (PreviousState saved : previous.list()) {
+Files.setLastModifiedTime(Path.of(saved.getPath()), FileTime.fromMillis(1000));
+}
+save.run();
+assertThat(previous.list()).extracting(PreviousState::getRevision).containsExactly(10L, 11L, 13L);
+}
 
-    @Test
+@Test
     void anIncompleteStandbyCannotBeRestored() throws Exception {
         try (BoltFile file = snapshotOf(standby)) {
             assertThatThrownBy(() -> Restore.into(new MemoryEngine(), file, List.of(), 0, bytes -> {}))

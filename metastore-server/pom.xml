@@ -628,6 +628,20 @@
                 <phase>none</phase>
               </execution>
               <execution>
+                <id>mistakes</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>*MistakesIT</test>
+                  <reportNameSuffix>mistakes</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <mistakes.steps>100</mistakes.steps>
+                    <mistakes.members>3</mistakes.members>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <execution>
                 <id>three</id>
                 <goals>
                   <goal>integration-test</goal>

@@ -470,6 +470,21 @@ tests:
             exp_annotations:
               summary: The data of the standby differs from its source. Do not promote it.
 
+  - name: StandbySavedState
+    interval: 1m
+    input_series:
+      - series: metastore_standby_previous_state_timestamp_seconds{job="metastore-bad"}
+        values: 60x40
+      - series: metastore_standby_previous_state_timestamp_seconds{job="metastore-good"}
+        values: 0x40
+    alert_rule_test:
+      - alertname: MetaStoreStandbySavedState
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore-bad}
+            exp_annotations:
+              summary: The standby saved its state before a seed or at a mismatch. If the source lost data, keep the file in metastore standby status.
+
   - name: StandbyUnverified
     interval: 1m
     input_series:
@@ -487,4 +502,4 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: metastore-bad}
             exp_annotations:
-              summary: No hash of the standby has matched its source for 30 minutes.
+              summary: No comparison of the standby has matched its source for 30 minutes.

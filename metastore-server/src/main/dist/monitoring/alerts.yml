@@ -239,6 +239,14 @@ groups:
         annotations:
           summary: The data of the standby differs from its source. Do not promote it.
 
+      - alert: MetaStoreStandbySavedState
+        expr: |
+          time() - max by (job) (metastore_standby_previous_state_timestamp_seconds{job=~".*metastore.*"} > 0) < 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: The standby saved its state before a seed or at a mismatch. If the source lost data, keep the file in metastore standby status.
+
       - alert: MetaStoreStandbyUnverified
         expr: |
           time() - max by (job) (metastore_standby_verified_timestamp_seconds{job=~".*metastore.*"}) > 1800
@@ -247,4 +255,4 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: No hash of the standby has matched its source for 30 minutes.
+          summary: No comparison of the standby has matched its source for 30 minutes.

@@ -127,12 +127,12 @@ final class AuthSync {
     }
 
     private void update(EtcdSnapshotReader snapshot) throws IOException {
-EtcdSnapshotReader.Auth theirs = snapshot.auth();
-Continuity.requireAuth(local.state(), theirs);
-replace(theirs);
-}
+        EtcdSnapshotReader.Auth theirs = snapshot.auth();
+        Continuity.requireAuth(local.state(), theirs);
+        replace(theirs);
+    }
 
-void copy(EtcdSnapshotReader snapshot) throws IOException {
+    void copy(EtcdSnapshotReader snapshot) throws IOException {
         replace(snapshot.auth());
     }
 

@@ -87,7 +87,7 @@ final class Continuity {
     /** Compares all history that both sides have, and checks that each later change can follow from the local keys. */
     void require(EtcdSnapshotReader snapshot, Scope scope) throws IOException {
         requireAuth(state.auth().state(), snapshot.auth());
-CompactionMarks marks = snapshot.compaction();
+        CompactionMarks marks = snapshot.compaction();
         long knownBump = store.readRows(RevisionBump::read);
         Consumer<SourceRecord> missing = ours -> requireCompacted(ours, marks);
         try (LocalHistory local = new LocalHistory(store, 0)) {
@@ -112,16 +112,19 @@ CompactionMarks marks = snapshot.compaction();
     }
 
     /** Every auth change raises the auth revision, except for enabling auth. */
-static void requireAuth(AuthState ours, EtcdSnapshotReader.Auth theirs) {
-boolean disabled = ours.enabled() && !theirs.enabled();
-boolean differs = disabled || !ours.users().equals(theirs.users()) || !ours.roles().equals(theirs.roles());
-// Without a root user, the standby has enabled auth by itself.
-if ((differs && theirs.revision() < ours.revision()) || (disabled && theirs.revision() == ours.revision() && !ours.lacksAdministrator())) {
-throw StandbyException.diverged("its auth state is older than the standby's");
-}
-}
+    static void requireAuth(AuthState ours, EtcdSnapshotReader.Auth theirs) {
+        boolean disabled = ours.enabled() && !theirs.enabled();
+        boolean differs = disabled
+                || !ours.users().equals(theirs.users())
+                || !ours.roles().equals(theirs.roles());
+        // Without a root user, the standby has enabled auth by itself.
+        if ((differs && theirs.revision() < ours.revision())
+                || (disabled && theirs.revision() == ours.revision() && !ours.lacksAdministrator())) {
+            throw StandbyException.diverged("its auth state is older than the standby's");
+        }
+    }
 
-private void requireCompacted(SourceRecord ours, CompactionMarks marks) {
+    private void requireCompacted(SourceRecord ours, CompactionMarks marks) {
         if (ours.getRevision() > Math.max(marks.scheduled(), store.compactedRevision())
                 || (marks.scheduled() <= localRevision && LocalHistory.isLive(store, ours))) {
             throw StandbyException.diverged("its snapshot lacks a change of revision " + ours.getRevision());

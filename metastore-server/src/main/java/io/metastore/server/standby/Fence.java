@@ -103,15 +103,15 @@ final class Fence {
     }
 
     /** Completes a committed promotion. Returns false if the operator has lifted the fence. */
-boolean sealIfRaised(Source source) {
-boolean sealed = inspect(source).stream().anyMatch(alarm -> alarm.getMemberID() == sealId);
-if (!sealed && mayBeRaised()) {
-seal(source);
-}
-return sealed || mayBeRaised();
-}
+    boolean sealIfRaised(Source source) {
+        boolean sealed = inspect(source).stream().anyMatch(alarm -> alarm.getMemberID() == sealId);
+        if (!sealed && mayBeRaised()) {
+            seal(source);
+        }
+        return sealed || mayBeRaised();
+    }
 
-void lift(Source source) {
+    void lift(Source source) {
         source.current();
         raised.forEach(alarm -> change(source, AlarmAction.DEACTIVATE, alarm));
         raised.clear();

@@ -33,13 +33,13 @@ final class PreviousStates {
     private static final Logger LOG = LoggerFactory.getLogger(PreviousStates.class);
     private static final Pattern NAME = Pattern.compile("revision-(\\d{1,19})\\.db");
     private static final int KEPT_FILES = 3;
-private static final int MAX_FILES = 10;
+    private static final int MAX_FILES = 10;
     private static final int CHUNK_BYTES = 256 << 10;
 
     /** Any file may be the one that matters, so a series of seeds must not evict it before the operator can react. */
-private static final Duration MIN_AGE = Duration.ofDays(1);
+    private static final Duration MIN_AGE = Duration.ofDays(1);
 
-private final Path directory;
+    private final Path directory;
     private final String member;
 
     PreviousStates(Path dataDir, String member) {
@@ -48,33 +48,34 @@ private final Path directory;
     }
 
     /** Throws unless {@link #save} has a place for its file, and the disk has this many more bytes. */
-void requireCapacity(StateMachine state, LocalSpace space, long otherBytes) throws IOException {
-if (Files.isRegularFile(fileOf(state))) {
-return;
-}
-prune();
-if (list().size() >= MAX_FILES) {
-throw new StandbyException("the standby has saved " + MAX_FILES + " states within a day: move or delete some in " + directory);
-}
-space.requireDisk(2 * state.dbSizeInUse() + otherBytes);
-}
+    void requireCapacity(StateMachine state, LocalSpace space, long otherBytes) throws IOException {
+        if (Files.isRegularFile(fileOf(state))) {
+            return;
+        }
+        prune();
+        if (list().size() >= MAX_FILES) {
+            throw new StandbyException(
+                    "the standby has saved " + MAX_FILES + " states within a day: move or delete some in " + directory);
+        }
+        space.requireDisk(2 * state.dbSizeInUse() + otherBytes);
+    }
 
-private Path fileOf(StateMachine state) {
-return directory.resolve("revision-" + state.store().currentRevision() + ".db");
-}
+    private Path fileOf(StateMachine state) {
+        return directory.resolve("revision-" + state.store().currentRevision() + ".db");
+    }
 
-/** Returns once the state is durable. The file of an earlier attempt stays, because it has the older leases and users. */
+    /** Returns once the state is durable. The file of an earlier attempt stays, because it has the older leases and users. */
     void save(StateMachine state, LocalSpace space, Scope scope) {
         Path file = fileOf(state);
-try {
-requireCapacity(state, space, 0);
-if (!Files.isRegularFile(file)) {
+        try {
+            requireCapacity(state, space, 0);
+            if (!Files.isRegularFile(file)) {
                 Files.createDirectories(directory, OwnerOnly.directory(directory));
                 Fsync.force(directory.resolveSibling("."));
                 Location.of(directory).deleteIncomplete();
                 try (Backup backup =
                         state.backup(Version.storage(state.members().clusterVersion()))) {
-                    
+
                     write(backup, file, scope);
                 }
                 LOG.warn("saved the standby's state, which the source may lack file={}", file);
@@ -121,9 +122,10 @@ if (!Files.isRegularFile(file)) {
 
     private void prune() throws IOException {
         List<PreviousState> states = list();
-        while (states.size() > KEPT_FILES && System.currentTimeMillis() - states.get(0).getSavedMillis() > MIN_AGE.toMillis()) {
-Path file = Path.of(states.remove(0).getPath());
-Files.deleteIfExists(file);
+        while (states.size() > KEPT_FILES
+                && System.currentTimeMillis() - states.get(0).getSavedMillis() > MIN_AGE.toMillis()) {
+            Path file = Path.of(states.remove(0).getPath());
+            Files.deleteIfExists(file);
             LOG.info("deleted a previous state of the standby file={}", file);
         }
     }

@@ -121,38 +121,39 @@ final class Promoter {
 
     private void requireLost(Scope scope) {
         Optional<String> sign = addresses.signOfLife(scope);
-String detail = "";
-// A request explains more than a connection, and may reach the source through an HTTP proxy.
-if (probe != null) {
-StandbyException failure = failureOfRead(probe, scope);
-if (failure == null) {
-throw refusal("is running: " + (state.standby().getStopReason().isEmpty() ? "use --fence" : "stop it"));
-}
-if (failure.isAccessDenied()) {
-throw refusal("is running (" + failure.reason() + "): correct the credentials");
-}
-detail = "; " + failure.reason();
-}
-if (sign.isPresent()) {
-throw refusal("may be running (" + sign.get() + detail + "): stop it or correct the --standby-* flags");
-}
-scope.check(); // a probe that was cut short proves nothing
-}
+        String detail = "";
+        // A request explains more than a connection, and may reach the source through an HTTP proxy.
+        if (probe != null) {
+            StandbyException failure = failureOfRead(probe, scope);
+            if (failure == null) {
+                throw refusal("is running: " + (state.standby().getStopReason().isEmpty() ? "use --fence" : "stop it"));
+            }
+            if (failure.isAccessDenied()) {
+                throw refusal("is running (" + failure.reason() + "): correct the credentials");
+            }
+            detail = "; " + failure.reason();
+        }
+        if (sign.isPresent()) {
+            throw refusal("may be running (" + sign.get() + detail + "): stop it or correct the --standby-* flags");
+        }
+        scope.check(); // a probe that was cut short proves nothing
+    }
 
-private @Nullable StandbyException failureOfRead(SourceProbe source, Scope scope) {
-try {
-source.query(state.standby().getSourceClusterId(), scope, Source::current);
-return null;
-} catch (StandbyException failure) {
-return failure;
-}
-}
+    private @Nullable StandbyException failureOfRead(SourceProbe source, Scope scope) {
+        try {
+            source.query(state.standby().getSourceClusterId(), scope, Source::current);
+            return null;
+        } catch (StandbyException failure) {
+            return failure;
+        }
+    }
 
-private static StandbyException refusal(String finding) {
-return new StandbyException("the source " + finding + ", or add --ignore-source at the risk of two writable clusters");
-}
+    private static StandbyException refusal(String finding) {
+        return new StandbyException(
+                "the source " + finding + ", or add --ignore-source at the risk of two writable clusters");
+    }
 
-/** Reports an earlier promotion. The operator may have returned to the source since then. */
+    /** Reports an earlier promotion. The operator may have returned to the source since then. */
     private PromoteResponse.Builder repeat(Scope scope) {
         StandbyState promoted = state.standby();
         if (promoted.getPromotionBump() > 0) {

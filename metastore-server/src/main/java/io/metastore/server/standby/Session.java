@@ -27,7 +27,7 @@ final class Session {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration FENCE_INTERVAL = Duration.ofSeconds(10);
     private static final Duration MEMBERS_INTERVAL = Duration.ofSeconds(30);
-private static final Duration DRAIN_TIME = Duration.ofSeconds(1);
+    private static final Duration DRAIN_TIME = Duration.ofSeconds(1);
     private static final String KEYS_TASK = "copy keys";
     private static final String AUTH_TASK = "copy users and roles";
 
@@ -59,8 +59,8 @@ private static final Duration DRAIN_TIME = Duration.ofSeconds(1);
     private final ReentrantLock promotion = new ReentrantLock(true);
     private volatile boolean seeding;
     private volatile boolean following;
-private volatile boolean compared;
-private volatile long sourceRevision;
+    private volatile boolean compared;
+    private volatile long sourceRevision;
     private volatile Duration seedTime = Duration.ZERO;
     private volatile boolean awaitsFirstAuthCheck;
 
@@ -133,10 +133,12 @@ private volatile long sourceRevision;
     }
 
     private void copy(boolean needsSnapshot) {
-        
+
         log.commit(StandbyStep.newBuilder().setAttach(source.current().getClusterId()));
         liftAbandonedFence();
-repeat("roll back an interrupted promotion", FENCE_INTERVAL,
+        repeat(
+                "roll back an interrupted promotion",
+                FENCE_INTERVAL,
                 FENCE_INTERVAL,
                 () -> scope.locked(promotion, this::liftAbandonedFence));
         try {
@@ -145,22 +147,22 @@ repeat("roll back an interrupted promotion", FENCE_INTERVAL,
             throw StandbyException.of(failure);
         } catch (StandbyException failure) {
             stopIfDiverged(failure);
-throw failure;
-}
-}
+            throw failure;
+        }
+    }
 
-private void stopIfDiverged(StandbyException failure) {
-if (failure.kind() == StandbyException.Kind.DIVERGED) {
-log.commit(StandbyStep.newBuilder().setStop(failure.reason()));
-}
-}
+    private void stopIfDiverged(StandbyException failure) {
+        if (failure.kind() == StandbyException.Kind.DIVERGED) {
+            log.commit(StandbyStep.newBuilder().setStop(failure.reason()));
+        }
+    }
 
-private long readSourceRevision() {
-sourceRevision = source.current().getRevision();
-return sourceRevision;
-}
+    private long readSourceRevision() {
+        sourceRevision = source.current().getRevision();
+        return sourceRevision;
+    }
 
-private void follow(boolean needsSnapshot) throws IOException {
+    private void follow(boolean needsSnapshot) throws IOException {
         long local = state.store().currentRevision();
         long remote = readSourceRevision();
         if (remote < local) {
@@ -169,11 +171,12 @@ private void follow(boolean needsSnapshot) throws IOException {
         lag.observe(remote);
         boolean etcd = SourceInfo.isEtcd(source);
         boolean hasGap = source.isCompacted(local);
-if (hasGap && !Standby.isIncomplete(state)) {
-files.previous().requireCapacity(state, space, SourceInfo.bytesInUse(source)); // before the source sends a snapshot in vain
-}
-boolean seeds = needsSnapshot || hasGap
-                || (etcd && Backlog.isTooLarge(state, source, remote - local));
+        if (hasGap && !Standby.isIncomplete(state)) {
+            files.previous()
+                    .requireCapacity(
+                            state, space, SourceInfo.bytesInUse(source)); // before the source sends a snapshot in vain
+        }
+        boolean seeds = needsSnapshot || hasGap || (etcd && Backlog.isTooLarge(state, source, remote - local));
         // The watch starts first, so that the changes during a seed never become a backlog on the source.
         try (SourceWatch watch = new SourceWatch(source, etcd, seeds ? 0 : local + 1, space)) {
             spawn(() -> receive(watch));
@@ -184,7 +187,7 @@ boolean seeds = needsSnapshot || hasGap
                 throw StandbyException.needsSnapshot("the source has compacted revision " + local);
             }
             watch.requireOpen();
-            
+
             startTasks();
             RecordWriter writer = new RecordWriter(log, bytes -> awaitAdmission(bytes, () -> {}));
             new EventCopier(state.store().currentRevision(), source, watch, writer, leases).run();
@@ -266,41 +269,41 @@ boolean seeds = needsSnapshot || hasGap
     }
 
     /** Later writes can make the keys equal again, and compactions then erase the values that differed. */
-private void saveAtFirstMismatch() {
-try {
-if (state.standby().getMismatchRevision() == 0) {
-files.previous().save(state, space, scope);
-}
-} catch (StandbyException failure) {
-LOG.error("cannot save the standby's state at a mismatch error={}", failure.reason());
-}
-}
+    private void saveAtFirstMismatch() {
+        try {
+            if (state.standby().getMismatchRevision() == 0) {
+                files.previous().save(state, space, scope);
+            }
+        } catch (StandbyException failure) {
+            LOG.error("cannot save the standby's state at a mismatch error={}", failure.reason());
+        }
+    }
 
-private void storeAddresses() {
-try {
-files.addresses().confirm(SourceInfo.clientUrls(source));
-} catch (IOException failure) {
-throw StandbyException.of(failure);
-}
-}
+    private void storeAddresses() {
+        try {
+            files.addresses().confirm(SourceInfo.clientUrls(source));
+        } catch (IOException failure) {
+            throw StandbyException.of(failure);
+        }
+    }
 
-/** Until all keys have matched the source or its snapshot, the history may hold the last copy of a value. */
-private void followCompaction() {
-if ((compared || !seedTime.isZero()) && state.standby().getMismatchRevision() == 0) {
-verifier.followCompaction(source);
+    /** Until all keys have matched the source or its snapshot, the history may hold the last copy of a value. */
+    private void followCompaction() {
+        if ((compared || !seedTime.isZero()) && state.standby().getMismatchRevision() == 0) {
+            verifier.followCompaction(source);
         }
     }
 
     private void startTasks() {
         boolean unverified = seeding || state.standby().getVerifiedRevision() == 0;
         Duration firstComparison = Verifier.isSmall(source) ? POLL_INTERVAL : FIRST_COMPARISON;
-lag.open();
+        lag.open();
         spawn(() -> lag.probe(this::readSourceRevision));
         repeat("copy leases", Duration.ZERO, POLL_INTERVAL, () -> leases.poll(source));
         repeat("follow compactions", Duration.ZERO, POLL_INTERVAL, this::followCompaction);
         repeat("copy new leases", Duration.ZERO, Scope.POLL, () -> leases.queryNamed(source));
         repeat("store the source's addresses", Duration.ZERO, MEMBERS_INTERVAL, this::storeAddresses);
-awaitsFirstAuthCheck = true;
+        awaitsFirstAuthCheck = true;
         repeat(AUTH_TASK, Duration.ZERO, AUTH_INTERVAL, () -> {
             auth.poll(source);
             awaitsFirstAuthCheck = false;
@@ -320,7 +323,7 @@ awaitsFirstAuthCheck = true;
         leases.refresh(source);
         auth.refresh(source);
         verifier.verify(source);
-compared = true;
+        compared = true;
     }
 
     private void repeat(String name, Duration delay, Duration interval, Runnable task) {
@@ -334,7 +337,7 @@ compared = true;
                     problems.remove(name);
                 } catch (CallException | StandbyException failure) {
                     stopIfDiverged(StandbyException.of(failure));
-// The watch and the lag probe detect a broken connection.
+                    // The watch and the lag probe detect a broken connection.
                     scope.check();
                     report(name, StandbyException.of(failure).reason());
                     pause = Comparators.min(interval, FIRST_COMPARISON);

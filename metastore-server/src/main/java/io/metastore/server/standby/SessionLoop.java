@@ -1,12 +1,9 @@
 package io.metastore.server.standby;
 
-import io.grpc.StatusRuntimeException;
-import io.metastore.api.EtcdException;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CompletableFuture;
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.StatusRuntimeException;
+import io.metastore.api.EtcdException;
 import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
@@ -18,8 +15,11 @@ import io.metastore.server.config.StandbyConfig;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,7 +38,7 @@ final class SessionLoop implements AutoCloseable {
     private static final Duration FINAL_HASH_DELAY = Duration.ofSeconds(1);
 
     private static final Duration ADDRESS_INTERVAL = Duration.ofSeconds(2);
-private static final long CLOSE_SECONDS = 5;
+    private static final long CLOSE_SECONDS = 5;
 
     private final StandbyConfig config;
     private final Replica replica;
@@ -47,7 +47,7 @@ private static final long CLOSE_SECONDS = 5;
     private final LocalFiles files;
     private final ThreadFactory threads;
     private final CallTimer timer;
-private final LeaderCall addresses;
+    private final LeaderCall addresses;
     private final Thread thread;
     private final Scope lifetime = new Scope(() -> {});
     private final AtomicInteger connections = new AtomicInteger();
@@ -57,7 +57,7 @@ private final LeaderCall addresses;
     // Confined to the loop's thread.
     private Duration pause = MIN_PAUSE;
     private long needsSnapshotInTerm;
-private long addressesCopiedNanos = System.nanoTime();
+    private long addressesCopiedNanos = System.nanoTime();
     private Duration seedPause = MIN_PAUSE;
 
     SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalFiles files, ThreadFactory threads) {
@@ -68,7 +68,11 @@ private long addressesCopiedNanos = System.nanoTime();
         this.files = files;
         this.threads = threads;
         timer = new CallTimer(threads);
-addresses = LeaderCall.register(replica, "StandbyAddresses", request -> CompletableFuture.completedFuture(String.join("\n", files.addresses().confirmed()).getBytes(StandardCharsets.UTF_8)));
+        addresses = LeaderCall.register(
+                replica,
+                "StandbyAddresses",
+                request -> CompletableFuture.completedFuture(
+                        String.join("\n", files.addresses().confirmed()).getBytes(StandardCharsets.UTF_8)));
         thread = threads.newThread(this::run);
     }
 
@@ -126,17 +130,17 @@ addresses = LeaderCall.register(replica, "StandbyAddresses", request -> Completa
     }
 
     private void run() {
-boolean promotedEarlier = !state.standby().getActive();
-try {
+        boolean promotedEarlier = !state.standby().getActive();
+        try {
             while (canFollow()) {
                 Leadership leadership = replica.raft().leadership();
                 if (leadership.self() && leadership.ready()) {
                     record(follow(leadership.term()), leadership.term());
                 } else {
                     failure = null;
-pause = MIN_PAUSE;
-copyAddresses();
-}
+                    pause = MIN_PAUSE;
+                    copyAddresses();
+                }
                 lifetime.sleep(pause);
             }
             if (state.standby().getActive()) {
@@ -144,48 +148,49 @@ copyAddresses();
                         "standby has stopped following and keeps its data reason={}",
                         state.standby().getStopReason());
             } else {
-if (!promotedEarlier) {
-verifyFinalRevision();
-lifetime.sleep(Standby.PROMOTION_GRACE);
-}
-sealFence();
-}
+                if (!promotedEarlier) {
+                    verifyFinalRevision();
+                    lifetime.sleep(Standby.PROMOTION_GRACE);
+                }
+                sealFence();
+            }
         } catch (StandbyException stopping) {
             LOG.debug("standby closed", stopping);
         }
     }
 
     /** A follower may lead only after the source is lost, and must know all its members then. */
-private void copyAddresses() {
-if (System.nanoTime() - addressesCopiedNanos < ADDRESS_INTERVAL.toNanos()) {
-return;
-}
-addressesCopiedNanos = System.nanoTime();
-try {
-String urls = new String(lifetime.await(addresses.call(new byte[0], ADDRESS_INTERVAL)), StandardCharsets.UTF_8);
-if (!urls.isEmpty()) {
-files.addresses().store(urls.lines().toList());
-}
-} catch (StatusRuntimeException | EtcdException unavailableOrOld) {
-LOG.debug("the leader did not report the source's addresses", unavailableOrOld);
-} catch (IOException unwritable) {
-LOG.warn("cannot store the source's addresses error={}", unwritable.toString());
-}
-}
+    private void copyAddresses() {
+        if (System.nanoTime() - addressesCopiedNanos < ADDRESS_INTERVAL.toNanos()) {
+            return;
+        }
+        addressesCopiedNanos = System.nanoTime();
+        try {
+            String urls =
+                    new String(lifetime.await(addresses.call(new byte[0], ADDRESS_INTERVAL)), StandardCharsets.UTF_8);
+            if (!urls.isEmpty()) {
+                files.addresses().store(urls.lines().toList());
+            }
+        } catch (StatusRuntimeException | EtcdException unavailableOrOld) {
+            LOG.debug("the leader did not report the source's addresses", unavailableOrOld);
+        } catch (IOException unwritable) {
+            LOG.warn("cannot store the source's addresses error={}", unwritable.toString());
+        }
+    }
 
-/** Every member tries this, because the promoting leader may have crashed before its seal. */
-private void sealFence() {
-if (!state.standby().getFenced()) {
-return;
-}
-try (Source source = connect(lifetime)) {
-new Fence(state.standby().getId()).sealIfRaised(source);
-} catch (RuntimeException failed) {
-LOG.info("cannot check the fence on the former source error={}", failed.getMessage());
-}
-}
+    /** Every member tries this, because the promoting leader may have crashed before its seal. */
+    private void sealFence() {
+        if (!state.standby().getFenced()) {
+            return;
+        }
+        try (Source source = connect(lifetime)) {
+            new Fence(state.standby().getId()).sealIfRaised(source);
+        } catch (RuntimeException failed) {
+            LOG.info("cannot check the fence on the former source error={}", failed.getMessage());
+        }
+    }
 
-/** Hashes the revisions that arrived between the last comparison and the fence. */
+    /** Hashes the revisions that arrived between the last comparison and the fence. */
     private void verifyFinalRevision() {
         StandbyState promoted = state.standby();
         long revision = promoted.getPromotedRevision();

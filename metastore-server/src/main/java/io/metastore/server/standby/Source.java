@@ -79,12 +79,14 @@ final class Source implements AutoCloseable {
         FailoverRouter router = FailoverRouter.start(endpoints, tlsOf(config), timer.executor());
         try {
             Route route = awaitRoute(router, scope);
-            Source source = new Source(router, new Invoker(() -> route, timer, login, TIMEOUT).whileReceiving(),
+            Source source = new Source(
+                    router,
+                    new Invoker(() -> route, timer, login, TIMEOUT).whileReceiving(),
                     scope,
                     new AtomicLong(clusterId),
                     new AtomicInteger());
-SourceInfo.requireSameCluster(source);
-return source;
+            SourceInfo.requireSameCluster(source);
+            return source;
         } catch (RuntimeException failure) {
             router.close();
             throw failure;

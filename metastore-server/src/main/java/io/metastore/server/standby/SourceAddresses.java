@@ -1,19 +1,14 @@
 package io.metastore.server.standby;
 
-import java.net.UnknownHostException;
-import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import com.google.common.io.Closer;
-import java.net.SocketException;
-import java.net.BindException;
 import io.metastore.internal.remote.Endpoint;
 import io.metastore.server.backup.store.Location;
 import java.io.IOException;
-import java.net.ConnectException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NoRouteToHostException;
+import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,6 +19,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the source is lost. It probes with plain TCP, so that no TLS setting, credential or missing quorum can
@@ -33,12 +31,12 @@ import java.util.Set;
 final class SourceAddresses {
     private static final Logger LOG = LoggerFactory.getLogger(SourceAddresses.class);
 
-/** Covers three lost SYN packets. */
+    /** Covers three lost SYN packets. */
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
     private final Path file;
     private final List<String> configured;
-private volatile List<String> confirmed = List.of();
+    private volatile List<String> confirmed = List.of();
 
     SourceAddresses(Path dataDir, List<String> configured) {
         this.file = dataDir.resolve("member").resolve("standby-source");
@@ -48,44 +46,45 @@ private volatile List<String> confirmed = List.of();
     /** Stores the configured endpoints. Unless {@code replace} is set, earlier ones take precedence. */
     synchronized void remember(boolean replace) throws IOException {
         if (replace || stored().isEmpty()) {
-store(configured);
-}
-}
+            store(configured);
+        }
+    }
 
-/** Stores the configured endpoints, which have reached the source, and the URLs that its members advertise. */
-void confirm(List<String> advertised) throws IOException {
-boolean local = configured.stream().flatMap(SourceAddresses::resolve).anyMatch(SourceAddresses::isLocal);
-List<String> known = stored();
-Stream<String> usable = advertised.stream().filter(url -> known.contains(url) || resolve(url).anyMatch(address -> local || !isLocal(address)));
-confirmed = Stream.concat(configured.stream(), usable).distinct().toList();
-store(confirmed);
-}
+    /** Stores the configured endpoints, which have reached the source, and the URLs that its members advertise. */
+    void confirm(List<String> advertised) throws IOException {
+        boolean local = configured.stream().flatMap(SourceAddresses::resolve).anyMatch(SourceAddresses::isLocal);
+        List<String> known = stored();
+        Stream<String> usable = advertised.stream()
+                .filter(url -> known.contains(url) || resolve(url).anyMatch(address -> local || !isLocal(address)));
+        confirmed = Stream.concat(configured.stream(), usable).distinct().toList();
+        store(confirmed);
+    }
 
-/** The URLs for the other members to store; empty until this member has followed the source. */
-List<String> confirmed() {
-return confirmed;
-}
+    /** The URLs for the other members to store; empty until this member has followed the source. */
+    List<String> confirmed() {
+        return confirmed;
+    }
 
-synchronized void store(List<String> urls) throws IOException {
-if (!urls.equals(stored())) {
-Location.of(file).write((String.join("\n", urls) + "\n").getBytes(StandardCharsets.UTF_8));
-}
-}
+    synchronized void store(List<String> urls) throws IOException {
+        if (!urls.equals(stored())) {
+            Location.of(file).write((String.join("\n", urls) + "\n").getBytes(StandardCharsets.UTF_8));
+        }
+    }
 
-private static Stream<InetAddress> resolve(String url) {
-try {
-return Stream.of(InetAddress.getAllByName(Endpoint.parse(url, false).host()));
-} catch (UnknownHostException | IllegalArgumentException unusable) {
-LOG.debug("ignoring a URL of the source that is unusable at this site", unusable);
-return Stream.empty();
-}
-}
+    private static Stream<InetAddress> resolve(String url) {
+        try {
+            return Stream.of(InetAddress.getAllByName(Endpoint.parse(url, false).host()));
+        } catch (UnknownHostException | IllegalArgumentException unusable) {
+            LOG.debug("ignoring a URL of the source that is unusable at this site", unusable);
+            return Stream.empty();
+        }
+    }
 
-private static boolean isLocal(InetAddress address) {
-return address.isLoopbackAddress() || address.isAnyLocalAddress();
-}
+    private static boolean isLocal(InetAddress address) {
+        return address.isLoopbackAddress() || address.isAnyLocalAddress();
+    }
 
-/** Returns why the source may be running, or empty if every address refuses or ignores a connection. */
+    /** Returns why the source may be running, or empty if every address refuses or ignores a connection. */
     Optional<String> signOfLife(Scope scope) {
         try (Closer sockets = Closer.create()) {
             Set<String> urls = new LinkedHashSet<>(configured);
@@ -116,8 +115,8 @@ return address.isLoopbackAddress() || address.isAnyLocalAddress();
                         return Optional.of(attempt.url());
                     }
                 } catch (BindException localFault) {
-throw localFault;
-} catch (SocketException refusedOrUnreachable) {
+                    throw localFault;
+                } catch (SocketException refusedOrUnreachable) {
                     attempts.remove(attempt);
                 }
             }

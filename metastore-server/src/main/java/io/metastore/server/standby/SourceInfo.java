@@ -1,15 +1,14 @@
 package io.metastore.server.standby;
 
-import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.MemberListRequest;
-import io.metastore.api.rpc.MemberListResponse;
-import java.util.List;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.MemberListRequest;
+import io.metastore.api.rpc.MemberListResponse;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
@@ -18,6 +17,7 @@ import io.metastore.api.rpc.WatchResponse;
 import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.api.standby.StandbyStatusRequest;
 import io.metastore.internal.remote.CallException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Queries that describe the server at the source's address. */
@@ -77,12 +77,15 @@ final class SourceInfo {
     }
 
     static List<String> clientUrls(Source source) {
-MemberListResponse list = source.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
-source.checked(list.getHeader());
-return list.getMembersList().stream().flatMap(member -> member.getClientURLsList().stream()).toList();
-}
+        MemberListResponse list =
+                source.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+        source.checked(list.getHeader());
+        return list.getMembersList().stream()
+                .flatMap(member -> member.getClientURLsList().stream())
+                .toList();
+    }
 
-static long bytesInUse(Source source) {
+    static long bytesInUse(Source source) {
         return source.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
                 .getDbSizeInUse();
     }

@@ -18,7 +18,7 @@ record SourceProbe(StandbyConfig config, ThreadFactory threads) {
                 Source source =
                         Source.connect(config, attempt, clusterId, timer, scope.within(TIMEOUT, "probing the source"));
                 try (source) {
-                    
+
                     return query.apply(source);
                 } catch (CallException | StandbyException failure) {
                     // The other members may have a quorum without this one.

@@ -127,10 +127,10 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             LOG.warn(
                     "ignoring --standby-of, because this cluster was promoted revision={}",
                     state.standby().getPromotedRevision());
-if (state.standby().getFenced()) {
-startLoop(flags); // only seals the fence
-}
-} else {
+            if (state.standby().getFenced()) {
+                startLoop(flags); // only seals the fence
+            }
+        } else {
             try {
                 Source.checkCredentials(flags);
             } catch (IllegalArgumentException unusable) {
@@ -141,13 +141,13 @@ startLoop(flags); // only seals the fence
             begin();
             files.addresses().remember(isIncomplete(state));
             startLoop(flags);
-}
-}
+        }
+    }
 
-private void startLoop(StandbyConfig flags) {
-SessionLoop started = new SessionLoop(flags, replica, lag, files, threads.sessions());
-            loop = started;
-            started.start();
+    private void startLoop(StandbyConfig flags) {
+        SessionLoop started = new SessionLoop(flags, replica, lag, files, threads.sessions());
+        loop = started;
+        started.start();
     }
 
     /** Without its source, a standby that enabled auth before it had copied a root user could never be promoted. */

@@ -26,7 +26,7 @@ final class Verifier {
 
     private final MvccStore store;
     private final StepLog log;
-private final Runnable onMismatch;
+    private final Runnable onMismatch;
 
     /** The local hash uses the source's compact revision, so the standby must not compact further meanwhile. */
     private final ReentrantLock lock = new ReentrantLock(true);
@@ -34,8 +34,8 @@ private final Runnable onMismatch;
     private volatile OptionalLong matchedNanos = OptionalLong.empty();
 
     /** @param onMismatch runs before a mismatch is committed */
-Verifier(MvccStore store, StepLog log, Runnable onMismatch) {
-this.onMismatch = onMismatch;
+    Verifier(MvccStore store, StepLog log, Runnable onMismatch) {
+        this.onMismatch = onMismatch;
         this.store = store;
         this.log = log;
     }
@@ -85,9 +85,9 @@ this.onMismatch = onMismatch;
     }
 
     private void commit(HashComparison result) {
-if (!result.getEqual()) {
-onMismatch.run();
-}
+        if (!result.getEqual()) {
+            onMismatch.run();
+        }
         log.commit(StandbyStep.newBuilder().setComparison(result));
         if (result.getEqual()) {
             matchedNanos = OptionalLong.of(System.nanoTime());

@@ -1,6 +1,5 @@
 package io.metastore.server.standby;
 
-import io.metastore.api.standby.PreviousState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +7,7 @@ import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.standby.PreviousState;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.backup.Restore;
@@ -172,16 +172,16 @@ class SeedTest {
             previous.save(source, new LocalSpace(source, directory, null, 0, () -> 1), new Scope(() -> {}));
         };
         IntStream.range(0, 10).forEach(i -> save.run());
-assertThatThrownBy(save::run).hasMessageContaining("10 states within a day");
+        assertThatThrownBy(save::run).hasMessageContaining("10 states within a day");
 
-for (PreviousState saved : previous.list()) {
-Files.setLastModifiedTime(Path.of(saved.getPath()), FileTime.fromMillis(1000));
-}
-save.run();
-assertThat(previous.list()).extracting(PreviousState::getRevision).containsExactly(10L, 11L, 13L);
-}
+        for (PreviousState saved : previous.list()) {
+            Files.setLastModifiedTime(Path.of(saved.getPath()), FileTime.fromMillis(1000));
+        }
+        save.run();
+        assertThat(previous.list()).extracting(PreviousState::getRevision).containsExactly(10L, 11L, 13L);
+    }
 
-@Test
+    @Test
     void anIncompleteStandbyCannotBeRestored() throws Exception {
         try (BoltFile file = snapshotOf(standby)) {
             assertThatThrownBy(() -> Restore.into(new MemoryEngine(), file, List.of(), 0, bytes -> {}))

@@ -188,7 +188,7 @@ class StandbyIT {
             source.start();
 
             ours.await(status -> status.getMismatchRevision() == revision);
-ours.await(status -> status.getPreviousStatesCount() == 1);
+            ours.await(status -> status.getPreviousStatesCount() == 1);
             assertThat(ours.alarms()).extracting(AlarmMember::getAlarm).containsExactly(AlarmType.CORRUPT);
             assertThat(ours.command("promote", "--fence").text()).contains("differs from its source");
             assertThat(theirs.alarms()).isEmpty();

@@ -145,7 +145,7 @@ class StandbyTest {
         follow();
         standby.close();
         long earlierFence = standbyId();
-theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, 5);
+        theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, 5);
         theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, earlierFence);
         standby.start();
 
@@ -176,50 +176,53 @@ theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, 5);
     }
 
     @Test
-void aRestartSealsTheFenceOfACommittedPromotion() {
-follow();
-assertThat(ours.command("promote", "--fence").exitCode()).isZero();
-standby.close();
-theirs.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, ~standbyId());
-assertThat(theirs.alarms()).hasSize(1);
-standby.start();
-Eventually.await(Client.BOUND, () -> "a seal", () -> theirs.alarms().size() == 2);
-}
+    void aRestartSealsTheFenceOfACommittedPromotion() {
+        follow();
+        assertThat(ours.command("promote", "--fence").exitCode()).isZero();
+        standby.close();
+        theirs.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, ~standbyId());
+        assertThat(theirs.alarms()).hasSize(1);
+        standby.start();
+        Eventually.await(Client.BOUND, () -> "a seal", () -> theirs.alarms().size() == 2);
+    }
 
-@Test
-void anUnlistedMemberOfTheSourceCountsAsRunning() throws Exception {
-try (EmbeddedMembers pair = new EmbeddedMembers(directory.resolve("pair"), 2)) {
-pair.start();
-standby.addMember();
-standby.flags.put(Flag.STANDBY_OF, pair.urls().get(0));
-standby.start();
-for (Path member : List.of(standby.dataDir(0), standby.dataDir(1))) {
-Eventually.await(Client.BOUND, () -> "all addresses in " + member, () -> Files.readAllLines(member.resolve("member/standby-source")).containsAll(pair.urls()));
-}
-pair.kill(0);
-assertPromotionFails("--force", pair.urls().get(1) + " accepts connections");
-}
-}
+    @Test
+    void anUnlistedMemberOfTheSourceCountsAsRunning() throws Exception {
+        try (EmbeddedMembers pair = new EmbeddedMembers(directory.resolve("pair"), 2)) {
+            pair.start();
+            standby.addMember();
+            standby.flags.put(Flag.STANDBY_OF, pair.urls().get(0));
+            standby.start();
+            for (Path member : List.of(standby.dataDir(0), standby.dataDir(1))) {
+                Eventually.await(Client.BOUND, () -> "all addresses in " + member, () -> Files.readAllLines(
+                                member.resolve("member/standby-source"))
+                        .containsAll(pair.urls()));
+            }
+            pair.kill(0);
+            assertPromotionFails("--force", pair.urls().get(1) + " accepts connections");
+        }
+    }
 
-@Test
-void keepsAuthWhenTheSourceIsRestoredToBeforeItWasEnabled() throws Exception {
-theirs.addUser("root", Client.PASSWORD, "root");
-source.close();
-FileTrees.copy(source.dataDir(0), directory.resolve("copy"));
-source.start();
-theirs.revision();
-theirs.call(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
-follow();
-source.close();
-source.flags.put(Flag.DATA_DIR, directory.resolve("copy").toString());
-source.start();
+    @Test
+    void keepsAuthWhenTheSourceIsRestoredToBeforeItWasEnabled() throws Exception {
+        theirs.addUser("root", Client.PASSWORD, "root");
+        source.close();
+        FileTrees.copy(source.dataDir(0), directory.resolve("copy"));
+        source.start();
+        theirs.revision();
+        theirs.call(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+        follow();
+        source.close();
+        source.flags.put(Flag.DATA_DIR, directory.resolve("copy").toString());
+        source.start();
 
-ours.await(status -> status.getState() == State.STOPPED && status.getError().contains("auth state"));
-awaitAuthEnabled();
-}
+        ours.await(status ->
+                status.getState() == State.STOPPED && status.getError().contains("auth state"));
+        awaitAuthEnabled();
+    }
 
-@Test
-void aWrongOrMissingFlagDoesNotHideARunningSource() throws Exception {
+    @Test
+    void aWrongOrMissingFlagDoesNotHideARunningSource() throws Exception {
         follow();
         for (String flag :
                 List.of(source.urls().get(0).replace("http:", "https:"), "http://127.0.0.1:" + FreePorts.next(), "")) {
@@ -533,12 +536,13 @@ void aWrongOrMissingFlagDoesNotHideARunningSource() throws Exception {
     }
 
     private long standbyId() {
-try (KvEngine engine = RocksEngine.open(standby.dataDir(0).resolve("member/state"), EngineConfig.DEFAULT)) {
-return StandbyRows.decode(engine.get(Bucket.META, StandbyRows.stateKey())).getId();
-}
-}
+        try (KvEngine engine = RocksEngine.open(standby.dataDir(0).resolve("member/state"), EngineConfig.DEFAULT)) {
+            return StandbyRows.decode(engine.get(Bucket.META, StandbyRows.stateKey()))
+                    .getId();
+        }
+    }
 
-private void assertPromotionFails(String option, String reason) {
+    private void assertPromotionFails(String option, String reason) {
         Client.Output output = ours.command("promote", option);
         assertThat(output.text()).contains(reason);
         assertThat(output.exitCode()).isEqualTo(1);

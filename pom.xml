@@ -82,7 +82,7 @@
       CatchUpByKeyTest, KeyBrowserTest, KeyCountsTest, LessorTest, ModelTest, PrefixReaderTest, RocksEngineTest, SimulatorTest,
       SlowReaderTest, WatchRegressionTest, WatchThreadsTest,
       AdmissionTest, AuditLogTest, ChangedSettingsTest, ClientTlsTest, ClusterMetricsTest, ContinuousBackupTest, DiskSpaceTest,
-      DowngradeTest, Http2ClientsTest, LivenessTest, LocalClusterTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
+      DowngradeTest, Http2ClientsTest, LivenessTest, LocalClusterTest, MemberProfilesTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
       PeerTlsTest, RestrictedBucketTest, RevisionCheckerTest, S3ConnectionTest, S3StorageTest, SnapshotStreamTest, StandbyTest,
       FailoverTest, JoinTest, MetaStoreLifecycleTest, RecipeFaultsTest, RemoteBuilderTest, RemoteContractTest, RetentionTest,
       PeerIdentityTest, RecipeTest, TestClusterTest,

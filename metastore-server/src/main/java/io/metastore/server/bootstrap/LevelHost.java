@@ -53,11 +53,6 @@ final class LevelHost implements LevelKeeper.Host {
     }
 
     @Override
-    public long leader() {
-        return replica.raft().leadership().leaderMemberId();
-    }
-
-    @Override
     public void commit(Command command) throws ExecutionException, InterruptedException {
         var unused = replica.proposer().submitTogether(List.of(command)).get().orThrow();
     }

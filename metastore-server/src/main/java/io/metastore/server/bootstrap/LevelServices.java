@@ -77,7 +77,7 @@ final class LevelServices {
      *
      * @throws StartException if the member is too small or too old for the cluster
      */
-    List<Command> admit() throws StartException {
+    List<Command> admit() throws StartException, ExecutionException, InterruptedException {
         Optional<String> shortage = capacity.shortage();
         if (shortage.isPresent()) {
             throw new StartException(shortage.get());

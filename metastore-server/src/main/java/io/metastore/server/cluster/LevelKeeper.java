@@ -1,6 +1,7 @@
 package io.metastore.server.cluster;
 
 import io.metastore.api.log.Capacity;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.server.config.Version;
 import io.metastore.server.data.StartException;
@@ -39,9 +40,6 @@ public final class LevelKeeper {
         /** Replaces the applied log entries with a snapshot, so that they are neither replayed nor sent again. */
         void purgeLog() throws ExecutionException, InterruptedException;
 
-        /** The leader's ID; 0 if there is none. */
-        long leader();
-
         /** Returns when this member has applied the command. After a failure it may still be applied. */
         void commit(Command command) throws ExecutionException, InterruptedException;
 
@@ -56,6 +54,9 @@ public final class LevelKeeper {
     /** Exceeds the version of every profile that was proposed, because a failed proposal may be committed late. */
     private long nextVersion;
 
+    /** Kept because a snapshot from a leader of an older release replaces the stored record with a stale one. */
+    private LevelRecord latest = LevelRecord.getDefaultInstance();
+
     public LevelKeeper(StateMachine state, long self, Capacity capacity, Host host) {
         this.state = state;
         this.self = self;
@@ -66,9 +67,9 @@ public final class LevelKeeper {
     /**
      * Returns the commands to commit together with the member's attributes, before it serves.
      *
-     * @throws StartException if this release is too old for the cluster
+     * @throws StartException if this release is too old for the cluster, or its engine too new
      */
-    public List<Command> startupCommands() throws StartException {
+    public List<Command> startupCommands() throws StartException, ExecutionException, InterruptedException {
         Levels levels = levels();
         if (levels.level() > FeatureLevel.supported()) {
             throw new StartException(
@@ -77,6 +78,9 @@ public final class LevelKeeper {
         }
         boolean joining = state.members().isJoining(self);
         if (joining) {
+            if (capacity.getDataBytes() > 0) {
+                requireReadersOfMemorySnapshots();
+            }
             host.mark(FeatureLevel.supported());
         }
         if (host.mark() < FeatureLevel.PROFILES) {
@@ -96,15 +100,16 @@ public final class LevelKeeper {
     /** Takes the steps that are due. After a failure or a restart, the next call continues. */
     public void advance() throws ExecutionException, InterruptedException, StartException {
         LevelPoll poll = needsPoll() ? LevelPoll.run(state, self, host::poll) : new LevelPoll(levels(), true);
-        Levels levels = levels().merge(poll.levels().toRecord());
+        Levels levels = levels().merge(poll.levels().toRecord()).merge(latest);
+        latest = levels.toRecord();
         int directory = directoryLevel(levels);
         int target = poll.complete() ? levels.ceiling(self) : Math.min(directory, levels.ceiling(self));
         if (target >= directory) {
             host.mark(target);
         }
         publish(withOwn(levels, target, Math.max(target, directory)));
-        // The leader admits commands of the higher level until it has withdrawn too.
-        if (target < directory && acceptsAtMost(self, target) && acceptsAtMost(host.leader(), target)) {
+        // A member can propose commands of the higher level until it has withdrawn too.
+        if (target < directory && allAcceptAtMost(target) && state.members().dataLevel() <= target) {
             host.purgeLog();
             host.mark(target);
             publish(withOwn(levels(), target, target));
@@ -122,10 +127,17 @@ public final class LevelKeeper {
         return host.mark() >= FeatureLevel.PROFILES ? host.mark() : Math.min(host.mark(), published);
     }
 
-    private boolean acceptsAtMost(long member, int level) {
-        return levels().profile(member)
-                .filter(profile -> profile.getAcceptedLevel() <= level)
-                .isPresent();
+    private boolean allAcceptAtMost(int level) {
+        return levels().toRecord().getProfilesList().stream().allMatch(profile -> profile.getAcceptedLevel() <= level);
+    }
+
+    /** A release of the initial level does not report its engine, and loads a memory snapshot into RocksDB as an empty store. */
+    private void requireReadersOfMemorySnapshots() throws StartException, ExecutionException, InterruptedException {
+        if (levels().level() < FeatureLevel.STANDBY
+                && LevelPoll.run(state, self, host::poll).levels().level() < FeatureLevel.STANDBY) {
+            throw new StartException(
+                    "a member with the memory engine cannot join while a peer may run a release of feature level 1: upgrade all members first");
+        }
     }
 
     private Levels withOwn(Levels levels, int accepted, int directory) {

@@ -8,9 +8,11 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongFunction;
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * profile nor store those of others, so members poll until the cluster has reached that level.
  *
  * @param levels all that this member and its peers know
- * @param complete whether every peer has responded and has a profile
+ * @param complete whether every peer that has served has responded and has a profile
  */
 record LevelPoll(Levels levels, boolean complete) {
     /** Blocks until each request has completed or timed out. */
@@ -37,12 +39,12 @@ record LevelPoll(Levels levels, boolean complete) {
                 requests.put(member.id(), request.apply(member.id()));
             }
         }
-        boolean complete = true;
+        Set<Long> silent = new HashSet<>();
         List<MemberProfile> older = new ArrayList<>();
         for (var peer : requests.entrySet()) {
             PeerStatus.Report report = peer.getValue().get().orElse(null);
             if (report == null) {
-                complete = false;
+                silent.add(peer.getKey());
             } else if (report.levels() != null) {
                 levels = levels.merge(report.levels());
             } else {
@@ -52,9 +54,13 @@ record LevelPoll(Levels levels, boolean complete) {
         for (MemberProfile profile : older) {
             levels = levels.with(profile, version);
         }
+        Levels known = levels;
         return new LevelPoll(
-                levels,
-                complete && requests.keySet().stream().map(levels::profile).allMatch(Optional::isPresent));
+                known,
+                known.activeMembers().stream()
+                        .map(Member::id)
+                        .allMatch(id -> id == self
+                                || (!silent.contains(id) && known.profile(id).isPresent())));
     }
 
     private static MemberProfile profileOfOlder(long member, @Nullable Capacity heap) {

@@ -78,6 +78,14 @@ public final class Rollback {
             throw refusal("the data needs feature level " + state.members().dataLevel()
                     + ", because it comes from a standby or has a revision bump");
         }
+        long engines = state.members().levels().toRecord().getProfilesList().stream()
+                .filter(MemberProfile::hasCapacity)
+                .map(profile -> profile.getCapacity().getDataBytes() > 0)
+                .distinct()
+                .count();
+        if (level < FeatureLevel.STANDBY && engines > 1) {
+            throw refusal("feature level 1 needs the same --storage-engine on all members");
+        }
     }
 
     private CompletableFuture<Void> hold(int level) {
@@ -107,11 +115,16 @@ public final class Rollback {
         }
     }
 
-    /** The names of the members that are above the level, or could still rise because they have not seen the hold. */
+    /** Names the members that have not seen the hold, for which the others wait, or else those still above the level. */
     static List<String> pending(Levels levels, int level) {
-        Predicate<MemberProfile> ready = profile -> profile.getSupportedLevel() <= level
-                || (profile.getDirectoryLevel() <= level
-                        && profile.getHoldVersion() == levels.hold().getVersion());
+        List<String> unaware = membersUnless(
+                levels,
+                profile -> profile.getSupportedLevel() <= level
+                        || profile.getHoldVersion() == levels.hold().getVersion());
+        return unaware.isEmpty() ? membersUnless(levels, profile -> profile.getDirectoryLevel() <= level) : unaware;
+    }
+
+    private static List<String> membersUnless(Levels levels, Predicate<MemberProfile> ready) {
         return levels.activeMembers().stream()
                 .filter(member -> levels.profile(member.id()).filter(ready).isEmpty())
                 .map(Member::name)

@@ -2,15 +2,18 @@ package io.metastore.server.cluster;
 
 import static io.metastore.server.cluster.LevelSimulation.CURRENT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.log.Capacity;
 import io.metastore.server.cluster.LevelSimulation.Node;
 import io.metastore.server.data.StartException;
 import io.metastore.storage.state.Command;
+import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -66,6 +69,7 @@ class LevelKeeperTest {
             cluster.node(0).hold(2);
             cluster.settle();
             assertThat(Rollback.pending(cluster.node(0).levels(), 2)).containsExactly("m3");
+            assertThat(cluster.nodes).allMatch(node -> node.mark() == CURRENT);
 
             cluster.node(2).start(CURRENT);
             cluster.settle();
@@ -86,6 +90,60 @@ class LevelKeeperTest {
 
             assertThat(cluster.nodes)
                     .allMatch(node -> node.mark() == 2 && node.levels().level() == 2);
+        }
+    }
+
+    @Test
+    void initialMemberThatNeverRanDoesNotDelayAnUpgrade() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(2)) {
+            cluster.add("late", false);
+            cluster.node(0).start(CURRENT);
+            cluster.settle();
+
+            assertThat(cluster.node(0).levels().level()).isEqualTo(CURRENT);
+        }
+    }
+
+    @Test
+    void learnerLimitsLeasesOnlyUntilItIsUpgraded() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(2)) {
+            Node learner = cluster.add("learner", true);
+            learner.capacity = Capacity.newBuilder().setHeapBytes(7000).build();
+            learner.start(2);
+            cluster.node(0).start(CURRENT);
+            cluster.settle();
+            assertThat(cluster.node(0).limits().maxLeases()).isEqualTo(2);
+
+            restartAll(cluster, CURRENT);
+            learner.running = false;
+            assertThat(cluster.node(0).limits().maxLeases()).isGreaterThan(30_000);
+        }
+    }
+
+    @Test
+    void enginesDoNotMixAtTheInitialLevel() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(1)) {
+            Node joiner = cluster.add("", false);
+            joiner.capacity = Capacity.newBuilder().setDataBytes(1 << 20).build();
+            assertThatThrownBy(() -> joiner.start(CURRENT)).hasMessageContaining("memory engine cannot join");
+
+            cluster.node(0).start(2);
+            assertThat(joiner.start(CURRENT)).isTrue();
+        }
+    }
+
+    @Test
+    void holdSurvivesASnapshotFromAnOlderLeader(@TempDir Path directory) throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(2, 2)) {
+            cluster.node(0).start(CURRENT);
+            cluster.node(0).hold(2);
+            cluster.settle();
+
+            cluster.node(1).state.saveTo(directory.resolve("snapshot"));
+            cluster.node(0).state.loadFrom(directory.resolve("snapshot"));
+            cluster.settle();
+
+            assertThat(cluster.node(0).levels().isHeld()).isTrue();
         }
     }
 

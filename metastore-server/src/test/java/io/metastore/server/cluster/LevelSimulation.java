@@ -34,7 +34,7 @@ final class LevelSimulation implements AutoCloseable {
     private final List<Command> delayed = new ArrayList<>();
 
     /** Starts one member per supported level. */
-    LevelSimulation(int... releases) throws StartException {
+    LevelSimulation(int... releases) throws Exception {
         for (int release : releases) {
             nodes.add(new Node(nodes.size() + 1, Math.max(2, release)));
         }
@@ -48,6 +48,14 @@ final class LevelSimulation implements AutoCloseable {
 
     Node node(int index) {
         return nodes.get(index);
+    }
+
+    /** Adds a member that has never run. Only an initial member has a name by then. */
+    Node add(String name, boolean learner) {
+        Node node = new Node(nodes.size() + 1, 2);
+        nodes.add(node);
+        append(new Command.AddMember(new Member(node.id, name, List.of(), List.of(), learner), 1));
+        return node;
     }
 
     void append(Command command) {
@@ -97,7 +105,7 @@ final class LevelSimulation implements AutoCloseable {
         }
 
         /** Restarts the member. Returns false if the release refuses the directory. */
-        boolean start(int supportedLevel) throws StartException {
+        boolean start(int supportedLevel) throws StartException, ExecutionException, InterruptedException {
             running = false;
             commitDelayed(); // a restart takes longer than any proposal
             running = Math.max(2, supportedLevel) >= mark;
@@ -166,11 +174,6 @@ final class LevelSimulation implements AutoCloseable {
         @Override
         public void purgeLog() {
             purged = true;
-        }
-
-        @Override
-        public long leader() {
-            return nodes.stream().filter(node -> node.running).findFirst().orElseThrow().id;
         }
 
         @Override

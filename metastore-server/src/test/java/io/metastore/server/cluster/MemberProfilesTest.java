@@ -130,6 +130,8 @@ class MemberProfilesTest {
                     .contains(levelMetric(FeatureLevel.supported())));
             cluster.stop(restarted);
             cluster.join(follower.name(), inMemory).put("in memory");
+            assertThatThrownBy(() -> downgrade(leader, DowngradeAction.ENABLE, "level-1"))
+                    .hasMessageContaining("same --storage-engine");
         }
     }
 

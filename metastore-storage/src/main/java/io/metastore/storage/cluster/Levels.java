@@ -42,11 +42,12 @@ public final class Levels {
                         .orElse(FeatureLevel.INITIAL))
                 .min()
                 .orElse(FeatureLevel.supported()));
-        List<Member> voters =
-                members.stream().filter(member -> !member.learner()).toList();
+        List<Member> limiting = members.stream()
+                .filter(member -> !member.learner() || !checksItsCapacity(member))
+                .toList();
         capacity = Capacity.newBuilder()
-                .setHeapBytes(smallest(voters, Capacity::getHeapBytes))
-                .setAuthBytes(smallest(voters, Capacity::getAuthBytes))
+                .setHeapBytes(smallest(limiting, Capacity::getHeapBytes))
+                .setAuthBytes(smallest(limiting, Capacity::getAuthBytes))
                 .setDataBytes(smallest(members, Capacity::getDataBytes))
                 .setRequestBytes(smallest(members, Capacity::getRequestBytes))
                 .build();
@@ -67,7 +68,7 @@ public final class Levels {
 
     /**
      * The smallest published sizes, or {@code Long.MAX_VALUE} where there is none. Learners do not limit leases, users
-     * and roles, which grow slowly enough for a learner to stop in time.
+     * and roles, which grow slowly enough for a learner to stop in time, unless they may run a release that does not stop.
      */
     public Capacity capacity() {
         return capacity;
@@ -134,6 +135,12 @@ public final class Levels {
                         .setLevel(heldLevel)
                         .setVersion(Math.max(minVersion, hold.getVersion() + 1)))
                 .build());
+    }
+
+    private boolean checksItsCapacity(Member member) {
+        return profile(member.id())
+                .filter(profile -> profile.getAcceptedLevel() >= FeatureLevel.PROFILES)
+                .isPresent();
     }
 
     private int capped(int wanted) {

@@ -185,7 +185,15 @@ public final class MemberStore {
 
     /** Apply thread. The row is in no hash and no backup, because members of older releases do not update it. */
     public void mergeLevels(EngineBatch batch, LevelRecord record) {
-        levels = new Levels(members.values(), levels).merge(record).toRecord();
+        Levels merged = new Levels(members.values(), levels).merge(record);
+        levels = merged.toRecord();
+        if (merged.level() >= FeatureLevel.STANDBY) {
+            batch.put(Bucket.META, FormatRecord.level2Key(), new byte[0]);
+        } else {
+            batch.delete(Bucket.META, FormatRecord.level2Key());
+        }
+        boolean flagged = merged.level() >= FeatureLevel.STANDBY || dataLevel() >= FeatureLevel.STANDBY;
+        batch.put(Bucket.META, FormatRecord.key(), flagged ? FormatRecord.flagged() : FormatRecord.plain());
         batch.put(Bucket.META, LEVELS, levels.toByteArray());
         changed = true;
     }

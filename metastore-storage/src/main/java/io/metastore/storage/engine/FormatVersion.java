@@ -39,7 +39,7 @@ final class FormatVersion {
             write(engine); // older releases cannot read the records written from now on
         }
         if (!Arrays.equals(stored, FormatRecord.flagged())
-                && FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null)) {
+                && FormatRecord.staysFlagged(key -> engine.get(Bucket.META, key) != null)) {
             EngineBatch batch = engine.newBatch();
             batch.put(Bucket.META, KEY, FormatRecord.flagged());
             engine.write(batch);

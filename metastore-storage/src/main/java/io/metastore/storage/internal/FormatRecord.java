@@ -10,7 +10,7 @@ public final class FormatRecord {
     public static final int VERSION = 2;
 
     /**
-     * Set in the version while the state holds part of a batch, or {@link #needsLevel2}. Releases of feature level 1 then
+     * Set in the version while the state holds part of a batch, or {@link #staysFlagged}. Releases of feature level 1 then
      * refuse the state, and later ones ignore the flag.
      */
     public static final int STAGED = 1 << 16;
@@ -19,6 +19,10 @@ public final class FormatRecord {
 
     public static byte[] key() {
         return "format".getBytes(StandardCharsets.US_ASCII);
+    }
+
+    public static byte[] plain() {
+        return ByteBuffer.allocate(Integer.BYTES).putInt(VERSION).array();
     }
 
     public static byte[] flagged() {
@@ -32,5 +36,14 @@ public final class FormatRecord {
     /** Whether a release of level 1 would misread the state: it ignores a standby's role and a revision bump. */
     public static boolean needsLevel2(Predicate<byte[]> hasMetaRow) {
         return hasMetaRow.test(StandbyRows.stateKey()) || hasMetaRow.test(revisionBumpKey());
+    }
+
+    /** The key of an empty row that exists while the cluster has level 2 or more, and so logs revisions of any size. */
+    public static byte[] level2Key() {
+        return "levels.2".getBytes(StandardCharsets.US_ASCII);
+    }
+
+    public static boolean staysFlagged(Predicate<byte[]> hasMetaRow) {
+        return hasMetaRow.test(level2Key()) || needsLevel2(hasMetaRow);
     }
 }

@@ -54,6 +54,15 @@ class OlderReleasesTest {
     }
 
     @Test
+    void initialLevelIsLockedOutUntilTheClusterReturnsToIt() {
+        apply(new Command.MergeLevels(state.members().levels().withHold(2, 1).toRecord()));
+        assertThat(engine.get(Bucket.META, FormatRecord.key())).containsExactly(0, 1, 0, 2);
+
+        apply(new Command.MergeLevels(state.members().levels().withHold(1, 1).toRecord()));
+        assertThat(engine.get(Bucket.META, FormatRecord.key())).isEqualTo(PLAIN_FORMAT);
+    }
+
+    @Test
     void firstStandbyStepLocksOutTheInitialLevel() {
         apply(new Command.Standby(StandbyStep.newBuilder().setBegin(true).build()));
 

@@ -59,10 +59,7 @@ class UpgradeIT {
             goBackAndForth(cluster, flags, () -> awaitWrites(load, 3));
             EventLog history = check(load, 3);
 
-            assertRestores(current, backup, history);
-            if (LONG) {
-                assertRestores(earlier, backup, history);
-            }
+            assertRestores(backup, history);
             assertEarlierReleaseCannotJoin(cluster);
         }
     }
@@ -117,10 +114,10 @@ class UpgradeIT {
         joiner.runBy(current).start();
     }
 
-    private void assertRestores(Program release, Path backup, EventLog history) throws Exception {
+    private void assertRestores(Path backup, EventLog history) throws Exception {
         Path data = Files.createTempDirectory(directory, "restored").resolve("data");
         String tool =
-                Path.of(release.command().get(0)).resolveSibling("metastore").toString();
+                Path.of(current.command().get(0)).resolveSibling("metastore").toString();
         Eventually.answer(
                 TIMEOUT,
                 () -> ReleaseChanges.run(
@@ -130,7 +127,7 @@ class UpgradeIT {
                         backup.toString(),
                         "--to-revision=" + history.lastRevision(),
                         "--data-dir=" + data));
-        try (ProcessMember restored = new ProcessMember(release, data).start()) {
+        try (ProcessMember restored = new ProcessMember(current, data).start()) {
             assertHolds(restored, history);
         }
     }

@@ -64,7 +64,8 @@ final class Staging {
         }
         Meta.STAGED.delete(batch);
         flagFormat(
-                batch, FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null) ? FormatRecord.STAGED : 0);
+                batch,
+                FormatRecord.staysFlagged(key -> engine.get(Bucket.META, key) != null) ? FormatRecord.STAGED : 0);
     }
 
     /** Removes the chunks of an unfinished batch. Call it before anything is cached. It resumes after a crash. */

@@ -37,6 +37,7 @@ import io.metastore.server.metrics.binder.RaftMetrics;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Applier;
+import io.metastore.server.replication.LogReader;
 import io.metastore.server.replication.OwnProposals;
 import io.metastore.server.replication.ProposalGate;
 import io.metastore.server.replication.ProposalService;
@@ -305,7 +306,7 @@ final class MemberStarter {
         }
         LOG.debug("raft log opened");
         if (backup != null) {
-            backup.readLogFrom(raft::readEntry);
+            backup.readLogFrom(LogReader.of(raft));
             threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));
         }
 

@@ -1,20 +1,19 @@
 package io.metastore.server.backup.continuous;
 
-import io.metastore.raft.CommittedEntry;
+import io.metastore.server.replication.LogReader;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongFunction;
 
 /** Reads entries that the member has applied, but not backed up, from its Raft log. */
 final class AppliedLog {
     /** Entries without commands come from elections and membership changes, so long runs of them are rare. */
     private static final int MAX_EMPTY_ENTRIES = 10_000;
 
-    private final CompletableFuture<LongFunction<Optional<CommittedEntry>>> reader = new CompletableFuture<>();
+    private final CompletableFuture<LogReader> reader = new CompletableFuture<>();
     private volatile boolean closed;
 
-    void open(LongFunction<Optional<CommittedEntry>> entries) {
+    void open(LogReader entries) {
         reader.complete(entries);
     }
 
@@ -33,9 +32,9 @@ final class AppliedLog {
         return closed;
     }
 
-    private Optional<CommittedEntry> read(long index) {
+    private Optional<LogReader.Entry> read(long index) {
         try {
-            return index > 0 ? reader.join().apply(index) : Optional.empty();
+            return index > 0 ? reader.join().read(index) : Optional.empty();
         } catch (IllegalStateException stopped) {
             closed = true;
             return Optional.empty();
@@ -48,7 +47,7 @@ final class AppliedLog {
             return 0;
         }
         for (long at = index; at > index - MAX_EMPTY_ENTRIES; at--) {
-            CommittedEntry entry = read(at).orElse(null);
+            LogReader.Entry entry = read(at).orElse(null);
             if (entry == null || entry.data().hasRemaining()) {
                 return entry == null ? 0 : Position.entryIdOf(entry.data());
             }
@@ -70,7 +69,7 @@ final class AppliedLog {
     /** The log has neither revisions nor times, so all entries carry those of the last one. */
     void copy(Position after, Position last, Increment.Writer out) throws IOException {
         for (long index = after.index() + 1; index <= last.index(); index++) {
-            CommittedEntry entry = read(index)
+            LogReader.Entry entry = read(index)
                     .orElseThrow(() -> new BrokenChainException("the Raft log was truncated before it was backed up"));
             boolean exact = index == last.index() || after.revision() == last.revision();
             out.append(new AppliedEntry(

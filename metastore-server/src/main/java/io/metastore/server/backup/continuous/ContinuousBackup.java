@@ -1,7 +1,6 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.metastore.raft.CommittedEntry;
 import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.config.BackupConfig;
@@ -10,17 +9,16 @@ import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.replication.EntryListener;
+import io.metastore.server.replication.LogReader;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,12 +87,8 @@ public final class ContinuousBackup implements AutoCloseable {
         return buffer;
     }
 
-    /**
-     * Lets the backup proceed. Call it once Raft has started.
-     *
-     * @param entries reads the Raft log; returns empty for a truncated entry, and throws IllegalStateException once stopped
-     */
-    public void readLogFrom(LongFunction<Optional<CommittedEntry>> entries) {
+    /** Lets the backup proceed. Call it once Raft has started. */
+    public void readLogFrom(LogReader entries) {
         increments.log().open(entries);
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.PutRequest;
-import io.metastore.raft.CommittedEntry;
 import io.metastore.server.backup.Origin;
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
@@ -13,6 +12,7 @@ import io.metastore.server.config.BackupConfig;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.replication.LogReader;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
@@ -51,7 +51,7 @@ final class BackedUpStore implements AutoCloseable {
     final Path data;
     private final List<Thread> threads = new ArrayList<>();
     /** The Raft log. */
-    final Map<Long, CommittedEntry> log = new ConcurrentHashMap<>();
+    final Map<Long, LogReader.Entry> log = new ConcurrentHashMap<>();
 
     ContinuousBackup backup;
     private long sequence;
@@ -167,7 +167,7 @@ final class BackedUpStore implements AutoCloseable {
             assertThat(state.apply(command, index, 1)).isInstanceOf(Outcome.Applied.class);
         }
         ByteBuffer entry = ByteBuffer.wrap(CommandCodec.encode(1, sequence++, List.of(commands)));
-        log.put(index, new CommittedEntry(index, 1, entry, null));
+        log.put(index, new LogReader.Entry(1, entry));
         if (backup != null) {
             backup.listener().applied(index, 1, entry);
         }

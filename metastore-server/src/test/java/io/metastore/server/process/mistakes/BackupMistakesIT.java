@@ -44,7 +44,9 @@ class BackupMistakesIT {
     @TempDir
     Path directory;
 
-    private final MistakeRun run = new MistakeRun("backup");
+    /** The short run drops the flag, wipes the cluster and restores a snapshot. */
+    private final MistakeRun run = new MistakeRun("backup", 675);
+
     private final Random random = run.random();
     /** The member directories of the cluster, and of those that it was restored from. */
     private final Set<String> family = new HashSet<>();

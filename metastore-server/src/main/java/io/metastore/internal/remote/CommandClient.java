@@ -55,10 +55,10 @@ public final class CommandClient implements AutoCloseable {
         } catch (CallException unreachable) {
             client.close();
             String reason = String.valueOf(unreachable.getMessage());
-// A TLS port closes a plaintext connection without a response.
-boolean dropped = reason.contains("Network closed") || reason.contains("Connection reset");
-boolean plaintext = endpoints.stream().noneMatch(Endpoint::tls);
-throw new IOException(reason + (dropped && plaintext ? " (the member may require TLS)" : ""), unreachable);
+            // A TLS port closes a plaintext connection without a response.
+            boolean dropped = reason.contains("Network closed") || reason.contains("Connection reset");
+            boolean plaintext = endpoints.stream().noneMatch(Endpoint::tls);
+            throw new IOException(reason + (dropped && plaintext ? " (the member may require TLS)" : ""), unreachable);
         }
     }
 

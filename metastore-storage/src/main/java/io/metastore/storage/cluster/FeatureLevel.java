@@ -8,7 +8,7 @@ public final class FeatureLevel {
     /** Release c8131157: standbys, revisions of any size, revision bumps in HashKV, and snapshots of the other engine. */
     public static final int STANDBY = 2;
 
-    /** Members publish their levels and capacities, and a data directory names the level that it needs. */
+    /** Members publish their levels and capacities, a data directory names its level, and backups use increment format 2. */
     public static final int PROFILES = 3;
 
     private FeatureLevel() {}

@@ -10,6 +10,7 @@ import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.replication.EntryListener;
 import io.metastore.server.replication.LogReader;
+import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,7 +76,8 @@ public final class ContinuousBackup implements AutoCloseable {
         this.directory = directory;
         buffer = new EntryBuffer(state, clock, bufferBytes);
         sync = new SyncMonitor(clock);
-        increments = new IncrementLoop(directory, buffer, sync, config.interval(), clusterId, clock, awaitsSeed);
+        increments = new IncrementLoop(
+                directory, buffer, sync, config.interval(), clusterId, clock, awaitsSeed, () -> ClusterLevel.of(state));
         snapshots = new SnapshotLoop(config, directory, state, increments, clock);
         incrementThread = threads.newThread(increments.activity().track(increments));
         snapshotThread = threads.newThread(snapshots.activity().track(snapshots));

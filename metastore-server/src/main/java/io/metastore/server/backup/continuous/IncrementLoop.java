@@ -1,6 +1,7 @@
 package io.metastore.server.backup.continuous;
 
 import io.metastore.server.backup.store.Activity;
+import io.metastore.storage.cluster.FeatureLevel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +32,7 @@ final class IncrementLoop implements Runnable {
     private final InstantSource clock;
     private final long firstIndex;
     private final BooleanSupplier awaitsSeed;
+    private final IntSupplier clusterLevel;
     private final boolean startedUnseeded;
     private final AppliedLog log = new AppliedLog();
     private final Activity activity = new Activity();
@@ -50,7 +53,9 @@ final class IncrementLoop implements Runnable {
             Duration interval,
             long clusterId,
             InstantSource clock,
-            BooleanSupplier awaitsSeed) {
+            BooleanSupplier awaitsSeed,
+            IntSupplier clusterLevel) {
+        this.clusterLevel = clusterLevel;
         this.awaitsSeed = awaitsSeed;
         this.startedUnseeded = awaitsSeed.getAsBoolean();
         this.directory = directory;
@@ -176,7 +181,9 @@ final class IncrementLoop implements Runnable {
     }
 
     private boolean canReach(OpenChain open, Position end, Position next) {
-        return end.index() == next.index() || (open.seeds() == buffer.seeds() && log.covers(end, next));
+        // Several recovered revisions need increment format 2.
+        boolean readable = end.revision() == next.revision() || clusterLevel.getAsInt() >= FeatureLevel.PROFILES;
+        return end.index() == next.index() || (readable && open.seeds() == buffer.seeds() && log.covers(end, next));
     }
 
     /**
@@ -229,7 +236,7 @@ final class IncrementLoop implements Runnable {
             confirmed = sync.latest();
             start = buffer.begin();
         }
-        return EntryBuffer.OVERFLOW + ", and the Raft log no longer has them";
+        return EntryBuffer.OVERFLOW + ", and they cannot be recovered from the Raft log";
     }
 
     private void recover(ChainWriter writer, Position last) throws IOException, InterruptedException {

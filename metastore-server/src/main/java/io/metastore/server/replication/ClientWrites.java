@@ -27,6 +27,12 @@ import java.util.function.Consumer;
 public final class ClientWrites implements WriteWindow.Pipeline {
     private static final Context.Key<ServerCall<?, ?>> REVOKE = Context.key("metastore-revoke");
 
+    /**
+     * The end of a deadline is kept for the commit and the response. Under overload every write waits as long as it may, and
+     * would otherwise expire after its work is done.
+     */
+    private static final long RESERVE_NANOS = 750_000_000;
+
     private final Replica replica;
     private final long maxWaitNanos;
 
@@ -118,10 +124,8 @@ public final class ClientWrites implements WriteWindow.Pipeline {
             this.listener = listener;
             this.propose = propose;
             Deadline deadline = Context.current().getDeadline();
-            this.deadlineNanos = System.nanoTime()
-                    + (deadline == null
-                            ? maxWaitNanos
-                            : Math.min(maxWaitNanos, deadline.timeRemaining(TimeUnit.NANOSECONDS)));
+            long left = deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
+            this.deadlineNanos = System.nanoTime() + Math.min(maxWaitNanos, Math.max(left / 4, left - RESERVE_NANOS));
         }
 
         @Override

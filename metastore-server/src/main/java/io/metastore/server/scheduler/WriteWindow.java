@@ -25,7 +25,7 @@ public final class WriteWindow {
     private static final int MIN_WRITES = 4;
 
     private static final long LONG_APPLY_NANOS = 50_000_000;
-    private static final long MAX_MARGIN_NANOS = 200_000_000;
+
     private static final long MAX_PAUSE_NANOS = 2_000_000_000;
 
     /** The member's state. */
@@ -60,7 +60,7 @@ public final class WriteWindow {
         /** Proposes the write, and calls {@link WriteWindow#completed} then or later. */
         protected abstract void propose();
 
-        /** Whether a response at this time would be of no use. */
+        /** Whether it is too late at this time to propose the write. */
         protected abstract boolean isExpiredAt(long nanos);
 
         protected abstract void drop();
@@ -82,7 +82,6 @@ public final class WriteWindow {
     private long minLatencyNanos;
     private long epoch;
     private long roundTripNanos;
-    private long latencyNanos;
 
     /** The recent apply time of this connection's unbounded writes. */
     private long unboundedNanos = MIN_WINDOW_NANOS / MIN_WRITES;
@@ -129,7 +128,7 @@ public final class WriteWindow {
         long idle = Math.max(0, latency - WORK_PER_APPLY * (pipeline.applyNanos(now) - write.applyNanosAtStart));
         // The window at most doubles per round trip, so that one pause does not open it.
         roundTripNanos = Math.min(idle, roundTripNanos + write.chargedNanos / ROUND_TRIPS);
-        latencyNanos = Math.min(latency, MAX_MARGIN_NANOS);
+
         if (!write.cost.unbounded()) {
             minLatencyNanos = minLatencyNanos == 0 ? latency : Math.min(minLatencyNanos, latency);
         }
@@ -179,8 +178,7 @@ public final class WriteWindow {
         try {
             while (!flow.waiting.isEmpty() && isOpen(flow)) {
                 Write next = flow.waiting.remove();
-                // Under overload the oldest write is always about to expire, and would do so in the pipeline.
-                if (next.isExpiredAt(pipeline.nanoTime() + (flow.inFlightNanos > 0 ? 2 * latencyNanos : 0))) {
+                if (next.isExpiredAt(pipeline.nanoTime())) {
                     next.drop();
                 } else {
                     start(flow, next);

@@ -76,7 +76,7 @@ final class Pages {
 
     private static long commonRevision(MvccStore store, Source source) {
         long revision = source.current().getRevision();
-        source.scope().until(() -> store.currentRevision() >= revision);
+        Verifier.awaitRevision(store, source, revision);
         return revision;
     }
 

@@ -60,6 +60,7 @@ final class Session {
     private volatile boolean seeding;
     private volatile boolean following;
     private volatile boolean compared;
+    private volatile boolean saved;
     private volatile long sourceRevision;
     private volatile Duration seedTime = Duration.ZERO;
     private volatile boolean awaitsFirstAuthCheck;
@@ -289,9 +290,18 @@ final class Session {
 
     /** Until all keys have matched the source or its snapshot, the history may hold the last copy of a value. */
     private void followCompaction() {
-        if ((compared || !seedTime.isZero()) && state.standby().getMismatchRevision() == 0) {
-            verifier.followCompaction(source);
+        if (state.standby().getMismatchRevision() != 0) {
+            return;
         }
+        if (!compared && !saved && seedTime.isZero()) {
+            if (!problems.containsKey(KEYS_TASK) || problems.containsKey(AUTH_TASK)) {
+                return;
+            }
+            // A full standby cannot catch up for a comparison unless it compacts.
+            files.previous().save(state, space, scope);
+            saved = true;
+        }
+        verifier.followCompaction(source);
     }
 
     private void startTasks() {

@@ -183,10 +183,21 @@ final class SessionLoop implements AutoCloseable {
         if (!state.standby().getFenced()) {
             return;
         }
-        try (Source source = connect(lifetime)) {
-            new Fence(state.standby().getId()).sealIfRaised(source);
-        } catch (RuntimeException failed) {
-            LOG.info("cannot check the fence on the former source error={}", failed.getMessage());
+        for (Duration wait = MIN_PAUSE; ; wait = Comparators.min(wait.multipliedBy(2), MAX_PAUSE)) {
+            try (Source source = connect(lifetime)) {
+                new Fence(state.standby().getId()).sealIfRaised(source);
+                return;
+            } catch (RuntimeException failed) {
+                if (wait.equals(MIN_PAUSE)) {
+                    LOG.warn(
+                            "cannot check the fence on the former source; remove --standby-of if it is gone error={}",
+                            failed.getMessage());
+                }
+                if (failed instanceof StandbyException known && known.kind() == StandbyException.Kind.OTHER_CLUSTER) {
+                    return;
+                }
+            }
+            lifetime.sleep(wait);
         }
     }
 

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Verifier {
     private static final Logger LOG = LoggerFactory.getLogger(Verifier.class);
+    private static final Duration STALL = Duration.ofMinutes(1);
     private static final int ATTEMPTS = 2;
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
     private static final Duration RECENT = Duration.ofMinutes(10);
@@ -114,7 +115,7 @@ final class Verifier {
             throw new StandbyException(
                     "the standby has compacted further than the source, to revision " + store.compactedRevision());
         }
-        source.scope().until(() -> store.currentRevision() >= revision);
+        awaitRevision(store, source, revision);
         int ours = store.hashKv(revision, theirs.getCompactRevision());
         // Without live keys, etcd also hashes compacted records that it has not erased.
         boolean equal = ours == theirs.getHash()
@@ -131,6 +132,21 @@ final class Verifier {
                     Long.toHexString(theirs.getHeader().getMemberId()));
         }
         return result(revision, equal);
+    }
+
+    /** Gives up if copying stalls, because the caller's locks may hold back the compaction that would resume it. */
+    static void awaitRevision(MvccStore store, Source source, long revision) {
+        while (store.currentRevision() < revision) {
+            long before = store.currentRevision();
+            long start = System.nanoTime();
+            source.scope()
+                    .until(() -> store.currentRevision() > before
+                            || store.currentRevision() >= revision
+                            || System.nanoTime() - start > STALL.toNanos());
+            if (store.currentRevision() == before && before < revision) {
+                throw new StandbyException("the standby has stalled at revision " + before + " of " + revision);
+            }
+        }
     }
 
     static HashComparison result(long revision, boolean equal) {

@@ -182,7 +182,10 @@ class StandbyTest {
         standby.close();
         theirs.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, ~standbyId());
         assertThat(theirs.alarms()).hasSize(1);
+        source.close();
         standby.start();
+        source.start();
+
         Eventually.await(Client.BOUND, () -> "a seal", () -> theirs.alarms().size() == 2);
     }
 

@@ -60,12 +60,16 @@ final class History {
     }
 
     private static Timeline find(Catalog catalog, String name) throws AmbiguousException {
-        for (Timeline timeline : Lists.reverse(catalog.timelines())) {
-            if (isId(name)
-                    ? timeline.hasLineage(HexFormat.fromHexDigitsToLong(name))
-                    : catalog.numberOf(timeline) == Integer.parseInt(name)) {
-                return timeline;
-            }
+        List<Timeline> matches = catalog.timelines().stream()
+                .filter(timeline -> isId(name)
+                        ? timeline.hasLineage(HexFormat.fromHexDigitsToLong(name))
+                        : catalog.numberOf(timeline) == Integer.parseInt(name))
+                .toList();
+        if (matches.size() > 1) {
+            throw ambiguous(catalog, matches); // clones of one machine share an ID
+        }
+        if (!matches.isEmpty()) {
+            return matches.get(0);
         }
         throw new AmbiguousException("there is no timeline " + name + "; the backup has "
                 + catalog.timelines().size());

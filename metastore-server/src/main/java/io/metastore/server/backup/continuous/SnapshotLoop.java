@@ -35,6 +35,10 @@ final class SnapshotLoop implements Runnable {
     private final InstantSource clock;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Backoff backoff = new Backoff();
+
+    /** If listings lag behind writes, every snapshot seems lost, and frequent ones would fill the store. */
+    private final Backoff repairs = new Backoff(Duration.ofHours(1));
+
     private final Activity activity = new Activity();
     private final AtomicInteger stalls = new AtomicInteger();
     private final Upkeep upkeep;
@@ -121,7 +125,7 @@ final class SnapshotLoop implements Runnable {
                 boolean wasRestorable = chain != null && chain.isRestorable();
                 upkeep.runIfDue();
                 if (chain != null && wasRestorable && !chain.isRestorable()) {
-                    snapshotDue = System.nanoTime() + backoff.nextNanos();
+                    snapshotDue = System.nanoTime() + repairs.nextNanos();
                 }
             }
         }

@@ -1,6 +1,7 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.value.GoDuration;
+import io.metastore.server.config.value.Sizes;
 import io.metastore.server.config.value.Urls;
 import java.math.BigInteger;
 import java.util.Map;

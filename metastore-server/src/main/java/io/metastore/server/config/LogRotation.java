@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.Sizes;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;

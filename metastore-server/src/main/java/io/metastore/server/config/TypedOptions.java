@@ -1,6 +1,7 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.value.GoDuration;
+import io.metastore.server.config.value.Sizes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

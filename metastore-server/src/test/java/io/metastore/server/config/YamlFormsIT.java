@@ -105,7 +105,7 @@ class YamlFormsIT {
     @ValueSource(
             strings = {
                 "pre-vote: 1",
-                "max-request-bytes: '1000'",
+                "max-txn-ops: '1000'",
                 "max-request-bytes: 1.5",
                 "max-request-bytes: 1:30",
                 "max-request-bytes: .inf",

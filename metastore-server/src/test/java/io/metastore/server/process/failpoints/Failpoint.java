@@ -31,7 +31,7 @@ public enum Failpoint {
     APPLY_BEGINS(SERVES, entry("io.metastore.server.replication.Applier", "apply")),
     COMMAND_APPLIED(SERVES, exit("io.metastore.server.replication.Applier", "applied")),
     TXN_HAS_PUT(SERVES, after("io.metastore.storage.state.TxnEvaluator", "run", "put")),
-    REVOKE_HAS_DELETED_A_KEY(SERVES, after("io.metastore.storage.state.StateTxn", "revoke", "deleteKeys")),
+    REVOKE_HAS_DELETED_ITS_KEYS(SERVES, after("io.metastore.storage.state.StateTxn", "revoke", "deleteKeys")),
     BATCH_TO_BE_WRITTEN(SERVES, before("io.metastore.storage.mvcc.internal.txn.StoreState", "write", "write")),
     BATCH_WRITTEN(SERVES, after("io.metastore.storage.mvcc.internal.txn.StoreState", "write", "write")),
     WATCHERS_TO_BE_TOLD(SERVES, before("io.metastore.storage.state.StateMachine", "commit", "tellListeners")),

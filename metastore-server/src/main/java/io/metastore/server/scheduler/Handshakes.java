@@ -37,7 +37,7 @@ public record Handshakes(FairLane turns, Executor verifiers) {
                 handshake.await(CLIENT_MILLIS);
                 if (turns.queued() >= STORM) {
                     // The busier the cores, the longer the turn took, and the more time the connected clients get.
-                    TimeUnit.NANOSECONDS.sleep(Math.min(took, MAX_PAUSE_NANOS));
+                    TimeUnit.NANOSECONDS.sleep(Math.min(2 * took, MAX_PAUSE_NANOS));
                 }
             } catch (ExecutionException | CancellationException | RejectedExecutionException closing) {
                 channel.close();

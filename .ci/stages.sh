@@ -45,9 +45,16 @@ print_failures() {
   done | cut -c1-400
 }
 
+# Names each report's first failure. This comes last, because a CI service may keep only the end of the output.
+list_failures() {
+  grep -hsE -m 1 -B 1 --no-group-separator '<(failure|error)[ />]' \
+    {metastore-*,metastore-server/metastore-embedded}/target/*-reports/TEST-*.xml | cut -c1-300 || true
+}
+
 # Fails if a stage or a test failed, or if no test ran.
 summarize() {
   print_failures
+  list_failures
   cat "$scratch/stages"
   echo "== total $SECONDS s"
   # Counts test cases, because the header of a report omits nested classes and properties.

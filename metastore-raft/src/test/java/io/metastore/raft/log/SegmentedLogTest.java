@@ -419,6 +419,7 @@ class SegmentedLogTest {
         appended.get(10, TimeUnit.SECONDS);
 
         assertThatThrownBy(() -> append(log, 7, 1, 100)).hasMessageContaining("closed");
+        log.awaitBackground(); // the failed close did not wait for the preallocation
         try (SegmentedLog reopened = open(dir)) {
             assertHolds(reopened, 1, 6, 1, 100);
         }

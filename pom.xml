@@ -83,7 +83,8 @@
       SlowReaderTest, WatchRegressionTest, WatchThreadsTest,
       AdmissionTest, AuditLogTest, ChangedSettingsTest, ClientTlsTest, ClusterMetricsTest, ContinuousBackupTest, DiskSpaceTest,
       DowngradeTest, Http2ClientsTest, LivenessTest, LocalClusterTest, MemberProfilesTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
-      PeerTlsTest, RestrictedBucketTest, RevisionCheckerTest, S3ConnectionTest, S3StorageTest, SnapshotStreamTest, StandbyTest,
+      PeerTlsTest, RestrictedBucketTest, RevisionCheckerTest, S3ConnectionTest, S3StorageTest, SnapshotStreamTest,
+      SourceAddressesTest, StandbyTest,
       FailoverTest, JoinTest, MetaStoreLifecycleTest, RecipeFaultsTest, RemoteBuilderTest, RemoteContractTest, RetentionTest,
       PeerIdentityTest, RecipeTest, TestClusterTest,
       CompactLoadTest, LoadCommandTest, LoadsTest, ReportCommandTest, ScenariosTest, WorkloadCommandTest

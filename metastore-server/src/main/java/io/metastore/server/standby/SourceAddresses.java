@@ -4,7 +4,7 @@ import com.google.common.io.Closer;
 import io.metastore.internal.remote.Endpoint;
 import io.metastore.server.backup.store.Location;
 import java.io.IOException;
-import java.net.BindException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
@@ -84,7 +84,7 @@ final class SourceAddresses {
         return address.isLoopbackAddress() || address.isAnyLocalAddress();
     }
 
-    /** Returns why the source may be running, or empty if every address refuses or ignores a connection. */
+    /** Returns why the source may be running, or empty if every address refuses a connection. */
     Optional<String> signOfLife(Scope scope) {
         try (Closer sockets = Closer.create()) {
             Set<String> urls = new LinkedHashSet<>(configured);
@@ -101,28 +101,29 @@ final class SourceAddresses {
                     attempts.add(new Attempt(url, new InetSocketAddress(address, endpoint.port()), socket));
                 }
             }
-            return firstAccepted(attempts, scope).map(url -> url + " accepts connections");
+            return firstNotRefused(attempts, scope);
         } catch (IOException | IllegalArgumentException failure) {
             return Optional.of("it cannot be probed: " + failure);
         }
     }
 
-    private static Optional<String> firstAccepted(List<Attempt> attempts, Scope scope) throws IOException {
+    private static Optional<String> firstNotRefused(List<Attempt> attempts, Scope scope) throws IOException {
         for (long polls = TIMEOUT.dividedBy(Scope.POLL); polls > 0 && !attempts.isEmpty(); polls--) {
             for (Attempt attempt : List.copyOf(attempts)) {
                 try {
                     if (attempt.isAccepted()) {
-                        return Optional.of(attempt.url());
+                        return Optional.of(attempt.url() + " accepts connections");
                     }
-                } catch (BindException localFault) {
-                    throw localFault;
-                } catch (SocketException refusedOrUnreachable) {
+                } catch (ConnectException refused) {
                     attempts.remove(attempt);
+                } catch (SocketException unreachable) {
+                    return Optional.of(
+                            attempt.url() + " is unreachable, perhaps only from here: " + unreachable.getMessage());
                 }
             }
             scope.sleep(Scope.POLL);
         }
-        return Optional.empty();
+        return attempts.stream().findFirst().map(silent -> silent.url() + " is silent, perhaps in a network partition");
     }
 
     private List<String> stored() throws IOException {

@@ -53,6 +53,9 @@ final class ChainWriter {
         }
         directory.positionFile().write(increment.end());
         chain.addIncrement(increment.end());
+        if (increment.file().equals(next)) {
+            chain.addFile(increment);
+        }
         previous = increment;
         attempted = false;
         return increment;
@@ -83,7 +86,7 @@ final class ChainWriter {
         Overwrites.Write<Increment> write = file -> {
             try (Increment.Writer out = new Increment.Writer(file, end(), content.exact(), directory::requireSpace)) {
                 content.entries().appendTo(out);
-                return out.publish(clusterId, content.inSync());
+                return out.publish(clusterId, content.inSync(), file.equals(next));
             }
         };
         // An idle member rewrites one empty increment instead of adding files.

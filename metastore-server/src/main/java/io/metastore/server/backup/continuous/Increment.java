@@ -2,6 +2,7 @@ package io.metastore.server.backup.continuous;
 
 import com.google.common.io.ByteStreams;
 import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.StoreUnavailableException;
 import io.metastore.server.backup.store.Upload;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
@@ -9,6 +10,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -91,6 +93,16 @@ final class Increment {
 
     InSync inSync() throws IOException {
         return footer().inSync();
+    }
+
+    /** Whether the file now ends at another position than when this object wrote or read it. */
+    boolean isReplaced() throws IOException {
+        try {
+            return !new Increment(file).end().equals(end());
+        } catch (IOException unreadable) {
+            StoreUnavailableException.propagate(unreadable);
+            return !(unreadable instanceof NoSuchFileException);
+        }
     }
 
     /** The reason why an earlier read failed. */
@@ -253,14 +265,18 @@ final class Increment {
             }
         }
 
-        Increment publish(long clusterId, InSync inSync) throws IOException {
+        Increment publish(long clusterId, InSync inSync, boolean isNew) throws IOException {
             flush();
             int bodyCrc = (int) crc.getValue();
             ByteBuffer footer =
                     ByteBuffer.allocate(FOOTER_BYTES).putInt(bodyCrc).putLong(clusterId);
             end.write(start.write(footer)).putLong(inSync.from()).putLong(inSync.until());
             out.write(footer.putInt(footerCrc(footer)).flip());
-            out.commit();
+            if (isNew) {
+                out.commitNew();
+            } else {
+                out.commit();
+            }
             increment.footer = new Footer(bodyCrc, clusterId, start, end, inSync);
             return increment;
         }

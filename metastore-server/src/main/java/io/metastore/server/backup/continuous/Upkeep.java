@@ -115,6 +115,11 @@ final class Upkeep {
         }
         lastOpen = open == null ? lastOpen : open.directory();
         long written = open == null ? 0 : open.writtenIndex();
+        // Some stores ignore If-None-Match.
+        Increment contested = open == null ? null : open.contested();
+        if (contested != null && contested.isReplaced()) {
+            corrupt.add(contested.file());
+        }
         List<Chain> chains = new ArrayList<>();
         for (Location each : directories) {
             chains.add(Chain.read(each, verifyNext, Progress.none(), corrupt));

@@ -41,6 +41,7 @@ public final class S3Storage implements BackupStorage {
     private volatile @Nullable S3Client client;
     private volatile boolean hasResponded;
     private volatile boolean requiresCondition;
+    private volatile boolean rejectsCondition;
     private @Nullable S3Settings settings;
     private String reloadError = "";
 
@@ -91,10 +92,29 @@ public final class S3Storage implements BackupStorage {
     }
 
     /**
-     * Sends a request that creates an object, given its {@code If-None-Match} header. An AWS bucket policy prevents
-     * overwrites by requiring that header, but some compatible stores reject it, so it is sent only after a refusal.
+     * Sends a request that creates an object, given its {@code If-None-Match} header. A new object gets that header unless
+     * the store rejects it. The others get it only after a refusal, because an AWS bucket policy can require it.
      */
-    void create(Location target, BiFunction<S3Client, @Nullable String, ?> request) throws IOException {
+    void create(Location target, boolean isNew, BiFunction<S3Client, @Nullable String, ?> request) throws IOException {
+        if (!isNew || rejectsCondition) {
+            createOrReplace(target, request);
+            return;
+        }
+        try {
+            call(target, s3 -> request.apply(s3, "*"));
+        } catch (StoreUnavailableException failure) {
+            if (!(failure.getCause() instanceof AwsServiceException refusal)
+                    || isTransient(refusal)
+                    || !Set.of(400, 501).contains(refusal.statusCode())) {
+                throw failure;
+            }
+            createOrReplace(target, request);
+            rejectsCondition = true;
+        }
+    }
+
+    private void createOrReplace(Location target, BiFunction<S3Client, @Nullable String, ?> request)
+            throws IOException {
         boolean conditional = requiresCondition;
         try {
             call(target, s3 -> request.apply(s3, conditional ? "*" : null));

@@ -85,9 +85,19 @@ final class S3Upload implements Upload {
 
     @Override
     public void commit() throws IOException {
+        commit(false);
+    }
+
+    @Override
+    public void commitNew() throws IOException {
+        commit(true);
+    }
+
+    private void commit(boolean isNew) throws IOException {
         if (uploadId == null) {
             storage.create(
                     object,
+                    isNew,
                     (s3, condition) -> s3.putObject(
                             put -> put.bucket(object.bucket())
                                     .key(object.key())
@@ -102,6 +112,7 @@ final class S3Upload implements Upload {
         try {
             storage.create(
                     object,
+                    isNew,
                     (s3, condition) -> s3.completeMultipartUpload(complete -> complete.bucket(object.bucket())
                             .key(object.key())
                             .ifNoneMatch(condition)

@@ -9,4 +9,9 @@ public interface Upload extends Closeable {
     void write(ByteBuffer bytes) throws IOException;
 
     void commit() throws IOException;
+
+    /** Commits a file that did not exist. Where a request can outlive its process, it then replaces no later file. */
+    default void commitNew() throws IOException {
+        commit();
+    }
 }

@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -118,6 +120,46 @@ class RestrictedBucketTest {
 
         assertThat(store.directory.chains()).hasSize(1);
         assertThat(latestRevision()).isEqualTo(3);
+    }
+
+    /** Otherwise an upload that outlives its process could replace the next process's file. */
+    @Test
+    void uploadsNewIncrementsOnlyIfAbsent() throws IOException {
+        Map<String, Boolean> conditional = new ConcurrentHashMap<>();
+        s3.rule = (exchange, key) -> {
+            if (exchange.getRequestMethod().equals("PUT") && key.endsWith(".inc")) {
+                conditional.putIfAbsent(key, exchange.getRequestHeaders().containsKey("If-None-Match"));
+            }
+            return 0;
+        };
+        start();
+        store.putEach("a", "b");
+        assertThat(conditional.values()).hasSizeGreaterThan(1).containsOnly(true);
+    }
+
+    @Test
+    void replacedIncrementCausesANewSnapshotWhereConditionsAreRejected() throws IOException {
+        s3.rule = (exchange, key) -> exchange.getRequestHeaders().containsKey("If-None-Match") ? 501 : 0;
+        store.config = new BackupConfig(scratch, Duration.ofMillis(50), Duration.ofDays(1), Duration.ofDays(7));
+        start();
+        store.putEach("a");
+        store.stopBackup();
+        Set<String> earlier = Set.copyOf(s3.objects.keySet());
+        start();
+        store.putEach("b", "c", "d");
+        List<String> added = s3.objects.keySet().stream()
+                .filter(key -> key.endsWith(".inc") && !earlier.contains(key))
+                .toList();
+        s3.objects.put(added.get(0), s3.objects.get(added.get(added.size() - 1)));
+
+        Eventually.await(
+                BackedUpStore.BOUND,
+                () -> "a second snapshot",
+                () -> s3.objects.keySet().stream()
+                                .filter(key -> key.endsWith(".db"))
+                                .count()
+                        == 2);
+        awaitGauge("gaps", 1);
     }
 
     private void awaitGauge(String name, int value) {

@@ -81,6 +81,7 @@ final class TrainingLoad {
                 sendBulkRequests();
             }
             takeSnapshots();
+            new TrainingHistory(channel).run();
             return succeeded;
         } finally {
             clients.shutdownNow();

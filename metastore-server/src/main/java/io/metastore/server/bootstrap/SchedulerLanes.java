@@ -27,7 +27,9 @@ record SchedulerLanes(ReadLane shortReads, FairLane longReads, FairLane largeRea
                 lengthy,
                 large,
                 new Handshakes(
-                        lane(threads, "handshake", half + 1, half), threads.pool("tls", half, Integer.MAX_VALUE)));
+                        lane(threads, "handshake", half + 1, half),
+                        threads.pool("tls", half, Integer.MAX_VALUE),
+                        half));
     }
 
     private static FairLane lane(MemberThreads threads, String role, int size, int perClient) {

@@ -1,12 +1,8 @@
 package io.metastore.server.cli;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.logging.LogSetup;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -35,9 +31,6 @@ final class TrainingClient {
     static final String NAME = "train-client";
 
     private static final int ROUNDS_PER_PASS = 500;
-    /** Three members together reach the compile threshold. */
-    private static final int CONNECTIONS = 200;
-
     private static final int HTTP_MILLIS = 10_000;
 
     private final TrainingCertificates certificates;
@@ -114,9 +107,6 @@ final class TrainingClient {
                             certificates.certificate().toFile(),
                             certificates.key().toFile())
                     .build());
-            if (rounds >= CONNECTIONS) {
-                reconnect(builder);
-            }
         } else {
             builder.usePlaintext();
             requestOverHttp(url.toString());
@@ -126,24 +116,6 @@ final class TrainingClient {
             return new TrainingLoad(channel, rounds).run();
         } finally {
             channel.shutdownNow();
-        }
-    }
-
-    /** Clients reconnect all at once when a member fails. Compiling that code then would delay the connected ones. */
-    private static void reconnect(NettyChannelBuilder builder) {
-        for (int i = 0; i < CONNECTIONS; i++) {
-            ManagedChannel channel = builder.build();
-            try {
-                KVGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(20, TimeUnit.SECONDS)
-                        .range(RangeRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("train/0"))
-                                .build());
-            } catch (StatusRuntimeException ignored) {
-                return; // harmless: the first connections are only slower
-            } finally {
-                channel.shutdown();
-            }
         }
     }
 

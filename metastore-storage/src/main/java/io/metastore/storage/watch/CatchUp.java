@@ -24,24 +24,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Work proceeds in rounds. Each watcher that was waiting when a round began gets one slice of history, bounded in
  * bytes. The round first tries to read each watched range by key, which skips the changes of other keys. The remaining
  * watchers share scans of the full history, oldest cursor first. Events go
- * to the watcher's event loop (its {@link Lane}), which moves the cursor and requests another slice if needed.
+ * to the watcher's event loop, which moves the cursor and requests another slice if needed.
  */
 final class CatchUp {
     private static final int MAX_SLICE_REVISIONS = 1_000;
     private static final long SLICE_BYTES = 1 << 20;
-    /** A revision that is larger than this many responses is left to a {@link Survey}. */
+    /** A revision that is larger than this many responses is left to a {@link LargeRevisionScan}. */
     private static final long MAX_SLICE_REPLIES = 4;
-    /** Bounds the slices that lanes have not taken yet. */
+    /** Bounds the slices that event loops have not taken yet. */
     private static final long MAX_IN_FLIGHT_BYTES = 16 << 20;
     /** Bounds events times interested watchers, so that the matches of a slice fit the heap. */
     private static final long MAX_MATCHES = 1_000_000;
     /** This many matches per event are always allowed: the event itself is larger. */
     private static final long MATCHES_PER_EVENT = 16;
 
-    private record Request(Watcher watcher, Lane lane, Interest interest, long from) {}
+    private record Request(Watcher watcher, EventLoopWatches loop, WatchFilter filter, long from) {}
 
     /** Identifies watchers that receive the same events. */
-    private record GroupKey(Interest interest, long from) {}
+    private record GroupKey(WatchFilter filter, long from) {}
 
     private final WatchHistory history;
     private final int maxReplyBytes;
@@ -58,35 +58,34 @@ final class CatchUp {
     private final ArrayDeque<List<Request>> searches = new ArrayDeque<>();
 
     private final List<Request> toScan = new ArrayList<>();
-    private final ArrayDeque<Survey> surveys = new ArrayDeque<>();
+    private final ArrayDeque<LargeRevisionScan> largeScans = new ArrayDeque<>();
     private int rangesInRound;
     private int sliceRevisions = MAX_SLICE_REVISIONS;
     private long matches;
 
-    CatchUp(WatchHub hub, WatchHistory history, WatchConfig config, Executor executor) {
-
+    CatchUp(WatchHistory history, WatchConfig config, Executor executor) {
         this.history = history;
         this.maxReplyBytes = config.maxReplyBytes();
-        this.stepper = new Stepper(hub, executor, this::step);
+        this.stepper = new Stepper(executor, this::step);
     }
 
     /**
-     * Called on the watcher's lane. Each watcher has at most one pending request.
+     * Called on the watcher's event loop. Each watcher has at most one pending request.
      */
-    void request(Watcher watcher, Lane lane) {
-        incoming.add(new Request(watcher, lane, watcher.interest(), watcher.next()));
+    void request(Watcher watcher, EventLoopWatches loop) {
+        incoming.add(new Request(watcher, loop, watcher.filter(), watcher.next()));
         stepper.schedule();
     }
 
     private boolean step() {
         if (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES) {
-            return false; // catch-up resumes when a lane consumes a slice
+            return false; // catch-up resumes when an event loop consumes a slice
         }
         serveOneSlice();
-        if (!surveys.isEmpty() && surveys.getFirst().step(history, maxReplyBytes)) {
-            surveys.removeFirst();
+        if (!largeScans.isEmpty() && largeScans.getFirst().step(history, maxReplyBytes)) {
+            largeScans.removeFirst();
         }
-        return !round.isEmpty() || !searches.isEmpty() || !incoming.isEmpty() || !surveys.isEmpty();
+        return !round.isEmpty() || !searches.isEmpty() || !incoming.isEmpty() || !largeScans.isEmpty();
     }
 
     private void serveOneSlice() {
@@ -109,7 +108,7 @@ final class CatchUp {
         try {
             Slice slice = read(oldest.from());
             if (slice == null) {
-                survey(oldest.from());
+                scanLargeRevision(oldest.from());
                 return;
             }
             List<Request> requests = takeBelow(slice.next());
@@ -124,17 +123,17 @@ final class CatchUp {
         }
     }
 
-    private void survey(long revision) {
-        Survey survey = surveys.stream()
+    private void scanLargeRevision(long revision) {
+        LargeRevisionScan scan = largeScans.stream()
                 .filter(waiting -> waiting.isOpenFor(revision))
                 .findAny()
                 .orElse(null);
-        if (survey == null) {
-            survey = new Survey(revision);
-            surveys.add(survey);
+        if (scan == null) {
+            scan = new LargeRevisionScan(revision);
+            largeScans.add(scan);
         }
         for (Request request : takeBelow(revision + 1)) {
-            survey.add(request.watcher(), request.lane());
+            scan.add(request.watcher(), request.loop());
         }
     }
 
@@ -142,7 +141,7 @@ final class CatchUp {
         Map<KeyRange, List<Request>> byRange = new LinkedHashMap<>();
         for (Request request = incoming.poll(); request != null; request = incoming.poll()) {
             if (request.watcher().shouldSearchByKey()) {
-                byRange.computeIfAbsent(request.interest().range(), range -> new ArrayList<>())
+                byRange.computeIfAbsent(request.filter().range(), range -> new ArrayList<>())
                         .add(request);
             } else {
                 toScan.add(request);
@@ -161,7 +160,7 @@ final class CatchUp {
         Request oldest = requests.get(0);
         List<WatchEvent> events = new ArrayList<>();
         long next = history.changesIn(
-                oldest.interest().range(), oldest.from(), rangesInRound, change -> events.add(new WatchEvent(change)));
+                oldest.filter().range(), oldest.from(), rangesInRound, change -> events.add(new WatchEvent(change)));
         Slice slice = new Slice(events, next);
         List<Request> covered =
                 requests.stream().takeWhile(request -> request.from() < next).toList();
@@ -196,33 +195,33 @@ final class CatchUp {
     }
 
     private void notifyCompacted(long compactRevision) {
-        Map<Lane, List<Delivery>> deliveries = new HashMap<>();
+        Map<EventLoopWatches, List<Delivery>> deliveries = new HashMap<>();
         for (Request request : takeBelow(compactRevision)) {
             deliveries
-                    .computeIfAbsent(request.lane(), lane -> new ArrayList<>())
+                    .computeIfAbsent(request.loop(), loop -> new ArrayList<>())
                     .add(Delivery.compacted(request.watcher(), compactRevision));
         }
-        deliveries.forEach((lane, all) -> lane.deliver(all, () -> {}));
+        deliveries.forEach((loop, all) -> loop.deliver(all, () -> {}));
     }
 
     private void serve(Slice slice, List<Request> requests, Map<GroupKey, List<WatchEvent>> found) {
-        Map<Lane, Map<GroupKey, List<Watcher>>> byLane = new LinkedHashMap<>();
+        Map<EventLoopWatches, Map<GroupKey, List<Watcher>>> byLoop = new LinkedHashMap<>();
         for (Request request : requests) {
-            byLane.computeIfAbsent(request.lane(), lane -> new LinkedHashMap<>())
-                    .computeIfAbsent(new GroupKey(request.interest(), request.from()), wanted -> new ArrayList<>())
+            byLoop.computeIfAbsent(request.loop(), loop -> new LinkedHashMap<>())
+                    .computeIfAbsent(new GroupKey(request.filter(), request.from()), wanted -> new ArrayList<>())
                     .add(request.watcher());
         }
-        byLane.forEach((lane, wanted) -> deliver(lane, wanted, found, slice.next()));
+        byLoop.forEach((loop, wanted) -> deliver(loop, wanted, found, slice.next()));
     }
 
-    /** Each lane gets its own blocks. The encoded events in them are shared. */
+    /** Each event loop gets its own blocks. The encoded events in them are shared. */
     private void deliver(
-            Lane lane, Map<GroupKey, List<Watcher>> watchers, Map<GroupKey, List<WatchEvent>> found, long next) {
+            EventLoopWatches loop, Map<GroupKey, List<Watcher>> watchers, Map<GroupKey, List<WatchEvent>> found, long next) {
         List<Delivery> deliveries = new ArrayList<>();
         long bytes = 0;
         for (Map.Entry<GroupKey, List<Watcher>> entry : watchers.entrySet()) {
             List<WatchEvent> events = found.getOrDefault(entry.getKey(), List.of());
-            boolean prevKv = entry.getKey().interest().prevKv();
+            boolean prevKv = entry.getKey().filter().prevKv();
             List<Watcher> readers = entry.getValue();
             // Where very many ranges overlap, a copy of the events for each would not fit the heap.
             int sharers = bytes < MAX_IN_FLIGHT_BYTES ? readers.size() : 1;
@@ -238,7 +237,7 @@ final class CatchUp {
         }
         long size = bytes;
         inFlightBytes.addAndGet(size);
-        lane.deliver(deliveries, () -> {
+        loop.deliver(deliveries, () -> {
             long before = inFlightBytes.getAndAdd(-size);
             if (before > MAX_IN_FLIGHT_BYTES) {
                 stepper.schedule();
@@ -251,9 +250,9 @@ final class CatchUp {
         Map<GroupKey, List<WatchEvent>> found = new HashMap<>();
         WatcherIndex<GroupKey> index = new WatcherIndex<>();
         for (Request request : requests) {
-            GroupKey wanted = new GroupKey(request.interest(), request.from());
+            GroupKey wanted = new GroupKey(request.filter(), request.from());
             if (found.putIfAbsent(wanted, new ArrayList<>()) == null) {
-                index.add(wanted.interest().range(), wanted);
+                index.add(wanted.filter().range(), wanted);
             }
         }
         long limit = Math.max(MAX_MATCHES, MATCHES_PER_EVENT * slice.events().size());
@@ -264,7 +263,7 @@ final class CatchUp {
             }
             Change change = event.change();
             index.forEachWatching(change.key(), wanted -> {
-                if (event.revision() >= wanted.from() && wanted.interest().kindIncluded(change)) {
+                if (event.revision() >= wanted.from() && wanted.filter().kindIncluded(change)) {
                     found.getOrDefault(wanted, List.of()).add(event);
                     matches++;
                 }

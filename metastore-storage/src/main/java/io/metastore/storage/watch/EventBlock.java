@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The encoded events of whole revisions for one response, shared by all watchers that receive them. <p>The bytes are
- * immutable. The reference count is confined to one {@link Lane}.
+ * immutable. The reference count is confined to one event loop.
  */
 final class EventBlock {
     /**
@@ -24,7 +24,7 @@ final class EventBlock {
     private final int bytes;
     private final byte @Nullable [] joined;
 
-    /** The reference count. Confined to the lane. */
+    /** The reference count. Confined to the event loop. */
     private int holders;
 
     private EventBlock(long firstRevision, long lastRevision, byte[][] events, int bytes, boolean join) {

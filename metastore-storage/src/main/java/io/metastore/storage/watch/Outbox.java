@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The queue of pending responses for one stream. It rejects events above a byte limit. A block shared by several of the
- * stream's watchers is stored and counted once. Confined to the stream's {@link Lane}.
+ * stream's watchers is stored and counted once. Confined to the stream's event loop.
  */
 final class Outbox {
     /**

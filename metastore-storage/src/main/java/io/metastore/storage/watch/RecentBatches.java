@@ -6,12 +6,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The most recent batches of a {@link Lane}, without gaps, for the last step of catch-up. Without them a watcher would
- * stay one batch behind under continuous writes. Confined to the lane.
+ * The most recent batches of an event loop, without gaps, for the last step of catch-up. Without them a watcher would
+ * stay one batch behind under continuous writes. Confined to the event loop.
  */
 final class RecentBatches {
     /**
-     * Larger backlogs are scanned by the catch-up thread instead of the lane.
+     * Larger backlogs are scanned by the catch-up thread instead of the event loop.
      */
     private static final int MAX_EVENTS = 1024;
 
@@ -27,9 +27,9 @@ final class RecentBatches {
     private int wantedBatches;
 
     /**
-     * Consecutive watchers usually have the same interest and start revision.
+     * Consecutive watchers usually have the same range and filters and start revision.
      */
-    private @Nullable Interest lastInterest;
+    private @Nullable WatchFilter lastFilter;
 
     private long lastFrom;
     private List<WatchEvent> lastFound = List.of();
@@ -43,7 +43,7 @@ final class RecentBatches {
         batches.addLast(batch);
         bytes += batch.weight();
         events += batch.events().size();
-        lastInterest = null;
+        lastFilter = null;
         int limit = wantedBatches > 0 ? maxBytes : Math.min(maxBytes, RESTING_BYTES);
         wantedBatches = Math.max(0, wantedBatches - 1);
         while (bytes > limit || events > MAX_EVENTS) {
@@ -57,20 +57,20 @@ final class RecentBatches {
         batches.clear();
         bytes = 0;
         events = 0;
-        lastInterest = null;
+        lastFilter = null;
     }
 
     /**
      * Whether all changes from this revision on are retained. After a call, more are retained for a while.
      */
-    boolean reachBackTo(long revision) {
+    boolean coversRevision(long revision) {
         wantedBatches = MAX_EVENTS;
         Batch oldest = batches.peekFirst();
         return oldest != null && oldest.from() < revision;
     }
 
-    List<WatchEvent> find(Interest interest, long fromRevision) {
-        if (interest.equals(lastInterest) && fromRevision == lastFrom) {
+    List<WatchEvent> find(WatchFilter filter, long fromRevision) {
+        if (filter.equals(lastFilter) && fromRevision == lastFrom) {
             return lastFound;
         }
         List<WatchEvent> found = new ArrayList<>();
@@ -79,12 +79,12 @@ final class RecentBatches {
                 continue;
             }
             for (WatchEvent event : batch.events()) {
-                if (event.revision() >= fromRevision && interest.includes(event.change())) {
+                if (event.revision() >= fromRevision && filter.includes(event.change())) {
                     found.add(event);
                 }
             }
         }
-        lastInterest = interest;
+        lastFilter = filter;
         lastFrom = fromRevision;
         lastFound = found;
         return found;

@@ -7,14 +7,12 @@ import java.util.function.BooleanSupplier;
 
 /** Runs long work in short steps, so that the other tasks of a single-threaded executor get their turn. Thread-safe. */
 final class Stepper {
-    private final WatchHub hub;
     private final Executor executor;
     private final BooleanSupplier step;
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
     /** @param step returns whether to run again without another {@link #schedule} */
-    Stepper(WatchHub hub, Executor executor, BooleanSupplier step) {
-        this.hub = hub;
+    Stepper(Executor executor, BooleanSupplier step) {
         this.executor = executor;
         this.step = step;
     }
@@ -22,7 +20,7 @@ final class Stepper {
     void schedule() {
         if (scheduled.compareAndSet(false, true)) {
             try {
-                executor.execute(() -> hub.guard(this::run));
+                executor.execute(this::run);
             } catch (RejectedExecutionException stopped) {
                 // The member is closing.
             }
@@ -31,7 +29,7 @@ final class Stepper {
 
     private void run() {
         scheduled.set(false);
-        if (hub.isOpen() && step.getAsBoolean()) {
+        if (step.getAsBoolean()) {
             schedule();
         }
     }

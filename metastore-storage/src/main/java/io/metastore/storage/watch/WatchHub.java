@@ -12,32 +12,21 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dispatches published batches from the apply thread to all watchers of a member. Each stream works
- * on its lane, a serial executor.
- * <p>Every event is delivered exactly once. The store's history is the source of truth, and live
- * batches are an optimization. Each watcher has a cursor, the first revision that it has not
- * received, and each {@link Lane} tracks the last revision that it processed. Both are confined to
- * the lane. A watcher whose cursor is above the lane's revision is synced: it is in the lane's
- * index and receives live batches. An unsynced watcher reads slices of history from its cursor
- * ({@link CatchUp}), and joins the index in the same lane task in which its cursor passes the
- * lane's revision. A slice may be ahead of the lane, because the watcher skips revisions that its
- * cursor has passed.
- * <p>Each stream has a bounded outbox. If it rejects events, the watcher leaves the index with its
- * cursor at the first rejected revision, and catches up once the client has read the backlog. A
- * slow client therefore blocks nobody, loses no events and uses bounded memory.
- * <p>A revision that is too large for a slice is never held whole. A {@link Survey} finds the watchers that it concerns,
- * and each of them receives it through a {@link Transfer}.
- * <p>Each event is encoded once. Watchers on one lane with equal range, filters and prev_kv share a
- * batch's event block, and need only one small allocation each.
- * <p>Only the lane table is locked. Call {@code published}, {@code compacted} and {@code reset} on
- * the apply thread, and {@code open} and all {@link StreamWatches} methods on the stream's lane.
+ * Dispatches published batches from the apply thread to all watchers of a member. Each stream works on its
+ * {@linkplain WatchSubscriber#lane() event loop}.
+ *
+ * <p>Every event is delivered exactly once. The store's history is the source of truth, and live batches are an
+ * optimization, so a slow client blocks nobody, loses no events and uses bounded memory. See
+ * {@code docs/internals/watches.md}.
+ *
+ * <p>Only the table of event loops is locked. Call {@code published}, {@code compacted} and {@code reset} on the apply
+ * thread, and {@code open} and all {@link StreamWatches} methods on the stream's event loop.
  */
 public final class WatchHub implements ChangeListener, AutoCloseable {
     private static final int CLOSE_SECONDS = 5;
@@ -46,31 +35,28 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     private final WatchConfig config;
     private final Consumer<Throwable> fatal;
     private final CatchUp catchUp;
-    private final TransferReader transfers;
+    private final LargeRevisionReader largeRevisions;
     private final HeldBytes held;
     private final @Nullable ExecutorService ownThread;
 
     /**
-     * The lanes that have open streams.
+     * The event loops that have open streams.
      */
-    private final ConcurrentHashMap<Executor, LaneUse> uses = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Executor, LoopUse> uses = new ConcurrentHashMap<>();
 
-    private final CopyOnWriteArrayList<Lane> lanes = new CopyOnWriteArrayList<>();
-    private final AtomicInteger watches = new AtomicInteger();
+    private final CopyOnWriteArrayList<EventLoopWatches> loops = new CopyOnWriteArrayList<>();
+    private final WatchCounters counters = new WatchCounters();
     private final LongAdder streams = new LongAdder();
-    private final LongAdder unsynced = new LongAdder();
-    private final LongAdder eventsTold = new LongAdder();
-    private final LongAdder eventsTaken = new LongAdder();
     private final PublishTimes publishTimes = new PublishTimes();
     private volatile LongConsumer deliveryObserver = nanos -> {};
     private volatile boolean open = true;
 
     /**
-     * The last revision posted to the lanes. Confined to the apply thread.
+     * The last revision posted to the event loops. Confined to the apply thread.
      */
     private long published;
 
-    private record LaneUse(Lane lane, int streams) {}
+    private record LoopUse(EventLoopWatches loop, int streams) {}
 
     /**
      * Create the hub on the apply thread or before it starts.
@@ -90,8 +76,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         this.history = history;
         this.config = config;
         this.fatal = fatal;
-        this.catchUp = new CatchUp(this, history, config, catchUp);
-        this.transfers = new TransferReader(this, history, config.maxReplyBytes(), catchUp);
+        Executor guarded = task -> catchUp.execute(() -> guard(task));
+        this.catchUp = new CatchUp(history, config, guarded);
+        this.largeRevisions = new LargeRevisionReader(history, config.maxReplyBytes(), guarded);
         this.held = new HeldBytes(config.maxHeldBytes());
         this.ownThread = ownThread;
         this.published = history.currentRevision();
@@ -115,13 +102,13 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         }
         long from = published;
         published = revision;
-        if (!lanes.isEmpty()) {
+        if (!loops.isEmpty()) {
             publishTimes.add(from + 1, revision, System.nanoTime());
             Batch batch = changes instanceof StoredChanges stored
                     ? Batch.gap(from, revision, stored.bounds())
                     : Batch.of(from, revision, changes);
-            for (Lane lane : lanes) {
-                lane.post(batch);
+            for (EventLoopWatches loop : loops) {
+                loop.post(batch);
             }
         }
     }
@@ -138,95 +125,55 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         published = history.currentRevision();
         publishTimes.add(from + 1, published, System.nanoTime());
         Batch gap = Batch.gap(0, published, List.of(KeyRange.ALL));
-        for (Lane lane : lanes) {
-            lane.post(gap);
+        for (EventLoopWatches loop : loops) {
+            loop.post(gap);
         }
     }
 
-    // ---- lanes
+    // ---- event loops
 
     /**
-     * Opens a stream. Call it on the stream's lane.
+     * Opens a stream. Call it on the stream's event loop.
      */
     public StreamWatches open(WatchSubscriber subscriber, WatchGuard guard) {
         streams.increment();
-        return new StreamWatches(this, laneOf(subscriber.lane()), subscriber, guard, history, config, held);
+        EventLoopWatches loop = loopOf(subscriber.lane());
+        StreamSender sender = new StreamSender(loop, subscriber, new Outbox(config, held), largeRevisions);
+        return new StreamWatches(loop, sender, subscriber, guard, history, config, () -> closed(loop));
     }
 
-    private Lane laneOf(Executor executor) {
-        LaneUse use = uses.compute(executor, (same, before) -> {
+    private EventLoopWatches loopOf(Executor executor) {
+        LoopUse use = uses.compute(executor, (same, before) -> {
             if (before != null) {
-                return new LaneUse(before.lane(), before.streams() + 1);
+                return new LoopUse(before.loop(), before.streams() + 1);
             }
-            Lane lane = new Lane(this, executor, history, config);
-            lanes.add(lane);
-            lane.start();
-            return new LaneUse(lane, 1);
+            EventLoopWatches loop = new EventLoopWatches(executor, history, config, counters, this::guard, catchUp::request, this::delivered);
+            loops.add(loop);
+            loop.states().readStartRevision();
+            return new LoopUse(loop, 1);
         });
-        return use.lane();
+        return use.loop();
     }
 
-    void closed(Lane lane) {
+    private void closed(EventLoopWatches loop) {
         streams.decrement();
-        uses.computeIfPresent(lane.executor(), (same, use) -> {
+        uses.computeIfPresent(loop.executor(), (same, use) -> {
             if (use.streams() > 1) {
-                return new LaneUse(lane, use.streams() - 1);
+                return new LoopUse(loop, use.streams() - 1);
             }
-            lanes.remove(lane);
+            loops.remove(loop);
             return null;
         });
     }
 
-    TransferReader transfers() {
-        return transfers;
-    }
-
-    CatchUp catchUp() {
-        return catchUp;
-    }
-
     /**
-     * Returns false if the member's watch limit is reached.
+     * Runs the work unless the hub is closed, and treats any exception as fatal.
      */
-    boolean tryAcquireWatchSlot() {
-        if (watches.incrementAndGet() <= config.maxWatches()) {
-            return true;
-        }
-        watches.decrementAndGet();
-        return false;
-    }
-
-    void releaseWatchSlot() {
-        watches.decrementAndGet();
-    }
-
-    void countUnsynced(int change) {
-        if (change != 0) {
-            unsynced.add(change);
-        }
-    }
-
-    void eventsTold(long events) {
-        if (events != 0) {
-            eventsTold.add(events);
-        }
-    }
-
-    /**
-     * Counts events that were written to the transport or discarded with their stream.
-     */
-    void eventsTaken(long events) {
-        if (events != 0) {
-            eventsTaken.add(events);
-        }
-    }
-
-    /**
-     * Runs the work and treats any exception as fatal.
-     */
-    void guard(Runnable work) {
+    private void guard(Runnable work) {
         try {
-            work.run();
+            if (open) {
+                work.run();
+            }
         } catch (RuntimeException | Error failure) {
             if (open) {
                 fatal.accept(failure);
@@ -237,19 +184,19 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     // ---- metrics, thread-safe
 
     /**
-     * Sets the observer of delivery latency. After a lane has written events to its streams, it reports the nanoseconds
+     * Sets the observer of delivery latency. After an event loop has written events to its streams, it reports the nanoseconds
      * since the oldest of them was published. Events that predate their watch do not count.
      */
     public void observeDeliveries(LongConsumer observer) {
         deliveryObserver = observer;
     }
 
-    void delivered(long oldestRevision) {
+    private void delivered(long oldestRevision) {
         deliveryObserver.accept(publishTimes.ageNanos(oldestRevision, System.nanoTime()));
     }
 
     public int watchers() {
-        return watches.get();
+        return counters.watches.get();
     }
 
     public long streams() {
@@ -260,20 +207,20 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
      * The number of unsynced watchers.
      */
     public long slowWatchers() {
-        return unsynced.sum();
+        return counters.unsynced.sum();
     }
 
     /** Events handed to streams so far. */
     public long eventsTold() {
-        return eventsTold.sum();
+        return counters.eventsQueued.sum();
     }
 
     /**
      * The number of events queued for clients.
      */
     public long pendingEvents() {
-        long taken = eventsTaken.sum();
-        return Math.max(0, eventsTold.sum() - taken);
+        long taken = counters.eventsTaken.sum();
+        return Math.max(0, counters.eventsQueued.sum() - taken);
     }
 
     /**
@@ -283,12 +230,8 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         return held.get();
     }
 
-    boolean isOpen() {
-        return open;
-    }
-
     /**
-     * Stops delivery. Afterwards the hub's thread no longer reads the store. Lane tasks may still
+     * Stops delivery. Afterwards the hub's thread no longer reads the store. Event loop tasks may still
      * be running, so close the store only after the event loops have stopped.
      */
     @Override

@@ -1,24 +1,13 @@
 package io.metastore.storage.watch;
 
-import org.jspecify.annotations.Nullable;
+import io.metastore.storage.mvcc.Revision;
 
 /**
- * One watched range of one stream. Confined to the stream's event loop ({@link Lane}).
- *
- * <pre>
- *            create
- *           /      \
- *   SYNCED          READING ------> COMPACTED     catch-up reads history, which may be compacted
- *     |  ^           ^  |  \
- *     |  +-----------|--+   |                     catch-up reaches the lane's revision
- *     |              |      |
- *     +-----------> WAITING <                     the outbox is full
- *
- *   any state -> CLOSED by the client's cancel or the end of the stream
- * </pre>
+ * One watched range of one stream. Confined to the stream's event loop. Only {@link WatcherStates} changes its state and
+ * cursor.
  *
  * <p>{@code next} is the cursor: everything below it was handed to the outbox, nothing from it on. It is not moved while
- * the watcher is synced: the lane's revision then tracks its progress.
+ * the watcher is synced: the event loop's revision then tracks its progress.
  */
 final class Watcher {
 
@@ -35,14 +24,33 @@ final class Watcher {
          * Waiting for space in the stream's outbox.
          */
         WAITING,
-        /** Canceled by a compaction; only keeps its id. */
+        /** Canceled by a compaction or by a revision that is too large; only keeps its id. */
         COMPACTED,
         CLOSED
     }
 
-    private final StreamWatches stream;
+    /** The sending side of a watcher's stream. */
+    interface Stream {
+        /** Queues the events, or returns false if they do not fit. */
+        boolean offer(Watcher watcher, EventBlock block, long headerRevision);
+
+        /** Queues the watcher's events in {@code [start, end)}, which lie in one large revision. */
+        void queueLargeRevision(Watcher watcher, Revision start, Revision end, long bytes);
+
+        void queueCompacted(Watcher watcher, long compactRevision);
+
+        boolean hasCapacityFor(Watcher watcher);
+
+        /** Resumes the watcher once the client has read enough. */
+        void awaitCapacity(Watcher watcher);
+
+        /** Sends the responses that the event loop's current task has queued. */
+        void drainTouched();
+    }
+
+    private final Stream stream;
     private final long id;
-    private final Interest interest;
+    private final WatchFilter filter;
     private final long requestedStart;
     private final long createdRevision;
     private final boolean progressNotify;
@@ -52,22 +60,21 @@ final class Watcher {
     private long next;
     private int pendingBytes;
     private boolean notifiedSinceTick;
-    private @Nullable WatcherGroup group;
     private int slot;
     // Owned by the catch-up thread while it has a request of this watcher.
     private int scans;
 
     Watcher(
-            StreamWatches stream,
+            Stream stream,
             long id,
-            Interest interest,
+            WatchFilter filter,
             long requestedStart,
             long createdRevision,
             boolean progressNotify,
             boolean fragments) {
         this.stream = stream;
         this.id = id;
-        this.interest = interest;
+        this.filter = filter;
         this.requestedStart = requestedStart;
         this.createdRevision = createdRevision;
         this.next = requestedStart == 0 ? createdRevision + 1 : requestedStart;
@@ -75,7 +82,7 @@ final class Watcher {
         this.fragments = fragments;
     }
 
-    StreamWatches stream() {
+    Stream stream() {
         return stream;
     }
 
@@ -83,8 +90,8 @@ final class Watcher {
         return id;
     }
 
-    Interest interest() {
-        return interest;
+    WatchFilter filter() {
+        return filter;
     }
 
     /**
@@ -119,9 +126,8 @@ final class Watcher {
         return next;
     }
 
-    void moveTo(State newState) {
+    void setState(State newState) {
         assert state != State.CLOSED : "the watcher is closed";
-        stream.stateChanged(state, newState);
         state = newState;
         if (newState == State.SYNCED) {
             scans = 0;
@@ -169,17 +175,12 @@ final class Watcher {
         return notified;
     }
 
-    @Nullable
-    WatcherGroup group() {
-        return group;
-    }
-
+    /** The position in its group, while it is synced. */
     int slot() {
         return slot;
     }
 
-    void placed(@Nullable WatcherGroup newGroup, int newSlot) {
-        group = newGroup;
+    void setSlot(int newSlot) {
         slot = newSlot;
     }
 }

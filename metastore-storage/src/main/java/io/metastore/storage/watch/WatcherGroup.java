@@ -9,16 +9,16 @@ import java.util.List;
  * batch. Confined to that event loop.
  */
 final class WatcherGroup {
-    private final Interest interest;
+    private final WatchFilter filter;
     private final ArrayList<Watcher> watchers = new ArrayList<>(1);
     private List<WatchEvent> matched = List.of();
 
-    WatcherGroup(Interest interest) {
-        this.interest = interest;
+    WatcherGroup(WatchFilter filter) {
+        this.filter = filter;
     }
 
-    Interest interest() {
-        return interest;
+    WatchFilter filter() {
+        return filter;
     }
 
     boolean isEmpty() {
@@ -34,18 +34,17 @@ final class WatcherGroup {
     }
 
     void add(Watcher watcher) {
-        watcher.placed(this, watchers.size());
+        watcher.setSlot(watchers.size());
         watchers.add(watcher);
     }
 
     void remove(Watcher watcher) {
-        assert watcher.group() == this;
+        assert watchers.get(watcher.slot()) == watcher;
         Watcher last = watchers.remove(watchers.size() - 1);
         if (last != watcher) {
             watchers.set(watcher.slot(), last);
-            last.placed(this, watcher.slot());
+            last.setSlot(watcher.slot());
         }
-        watcher.placed(null, -1);
     }
 
     /**
@@ -53,7 +52,7 @@ final class WatcherGroup {
      */
     boolean match(WatchEvent event) {
         Change change = event.change();
-        if (!interest.kindIncluded(change)) {
+        if (!filter.kindIncluded(change)) {
             return false;
         }
         boolean first = matched.isEmpty();

@@ -18,11 +18,11 @@ class RecentBatchesTest {
     @Test
     void retainsMuchOnlyWhileAWatcherCatchesUp() {
         publish(100);
-        assertThat(recent.reachBackTo(revision - 50)).isFalse();
+        assertThat(recent.coversRevision(revision - 50)).isFalse();
         publish(100);
-        assertThat(recent.reachBackTo(revision - 50)).isTrue();
+        assertThat(recent.coversRevision(revision - 50)).isTrue();
         publish(2000);
-        assertThat(recent.reachBackTo(revision - 50)).isFalse();
-        assertThat(recent.reachBackTo(revision - 2)).isTrue();
+        assertThat(recent.coversRevision(revision - 50)).isFalse();
+        assertThat(recent.coversRevision(revision - 2)).isTrue();
     }
 }

@@ -89,10 +89,10 @@ public enum Failpoint {
     SLICE_ERASED(SERVES, after("io.metastore.storage.mvcc.internal.compaction.Erasure", "slice", "write")),
 
     // Watches
-    EVENTS_TO_BE_SENT(SERVES, entry("io.metastore.storage.watch.StreamWatches", "drainTouched")),
-    PROGRESS_TO_BE_TOLD(SERVES, entry("io.metastore.storage.watch.StreamWatches", "answerProgressIfProven")),
+    EVENTS_TO_BE_SENT(SERVES, entry("io.metastore.storage.watch.StreamSender", "drainTouched")),
+    PROGRESS_TO_BE_TOLD(SERVES, entry("io.metastore.storage.watch.ProgressNotifier", "tryRespond")),
     HISTORY_TO_BE_READ(RESTARTS, entry("io.metastore.storage.watch.CatchUp", "serveOneSlice")),
-    WATCHER_UP_TO_DATE(RESTARTS, entry("io.metastore.storage.watch.Lane", "join")),
+    WATCHER_UP_TO_DATE(RESTARTS, entry("io.metastore.storage.watch.WatcherStates", "join")),
 
     // Leases
     LEASES_PROMOTED(BECOMES_LEADER, after("io.metastore.server.lease.LeaseKeeper", "countIfLeading", "promote")),

@@ -10,19 +10,35 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the responses of {@link Transfer}s on the catch-up thread, one at a time and a page per step. */
-final class TransferReader {
+/** Reads the responses for large revisions on the catch-up thread, one at a time and a page per step. */
+final class LargeRevisionReader {
+    /** The heap for an encoded event, in addition to its bytes. */
+    static final int EVENT_BYTES = 24;
+
     private static final long MAX_IN_FLIGHT_BYTES = 2 << 20;
+
+    interface Recipient {
+        /** Called on the catch-up thread. Runs the result, a call of another method, on the stream's event loop. */
+        void submit(Runnable result, Runnable taken);
+
+        void send(EventBlock block, Revision next);
+
+        void fail(WatchReply reply);
+    }
 
     /** One response, from {@code position} on. */
     private static final class Read {
-        final Transfer transfer;
+        final Recipient recipient;
+        final Watcher watcher;
+        final Revision end;
         final List<byte[]> events = new ArrayList<>();
         Revision position;
         long bytes;
 
-        Read(Transfer transfer, Revision position) {
-            this.transfer = transfer;
+        Read(Recipient recipient, Watcher watcher, Revision position, Revision end) {
+            this.recipient = recipient;
+            this.watcher = watcher;
+            this.end = end;
             this.position = position;
         }
     }
@@ -35,15 +51,15 @@ final class TransferReader {
     /** The size of the responses that the streams' event loops have not taken yet. */
     private final AtomicLong inFlightBytes = new AtomicLong();
 
-    TransferReader(WatchHub hub, WatchHistory history, int pageBytes, Executor executor) {
+    LargeRevisionReader(WatchHistory history, int pageBytes, Executor executor) {
         this.history = history;
         this.pageBytes = pageBytes;
-        this.stepper = new Stepper(hub, executor, this::step);
+        this.stepper = new Stepper(executor, this::step);
     }
 
     /** Any thread. */
-    void request(Transfer transfer, Revision from) {
-        reads.add(new Read(transfer, from));
+    void request(Recipient recipient, Watcher watcher, Revision from, Revision end) {
+        reads.add(new Read(recipient, watcher, from, end));
         stepper.schedule();
     }
 
@@ -64,7 +80,7 @@ final class TransferReader {
         if (result != null) {
             reads.remove();
             inFlightBytes.addAndGet(read.bytes);
-            read.transfer.submit(result, () -> {
+            read.recipient.submit(result, () -> {
                 inFlightBytes.addAndGet(-read.bytes);
                 stepper.schedule();
             });
@@ -74,28 +90,27 @@ final class TransferReader {
 
     /** Returns the task for the stream's event loop, or null if the response needs more pages. */
     private @Nullable Runnable readPage(Read read) {
-        Transfer transfer = read.transfer;
-        Interest interest = transfer.watcher().interest();
+        WatchFilter filter = read.watcher.filter();
         try {
             read.position =
-                    history.changesBetween(read.position, transfer.end(), 1, pageBytes, (change, previousBytes) -> {
-                        if (interest.includes(change)) {
+                    history.changesBetween(read.position, read.end, 1, pageBytes, (change, previousBytes) -> {
+                        if (filter.includes(change)) {
                             byte[] event = EventCodec.encode(
-                                    change, interest.prevKv() ? history.keyValueBefore(change) : null);
+                                    change, filter.prevKv() ? history.keyValueBefore(change) : null);
                             read.events.add(event);
-                            read.bytes += Transfer.EVENT_BYTES + event.length;
+                            read.bytes += EVENT_BYTES + event.length;
                         }
                     });
         } catch (CompactedException compacted) {
-            return () -> transfer.compacted(compacted.compactRevision());
+            return () -> read.recipient.fail(WatchReply.compacted(read.watcher.id(), compacted.compactRevision()));
         }
-        boolean fragments = transfer.watcher().wantsFragments();
+        boolean fragments = read.watcher.wantsFragments();
         if (!fragments && read.bytes > maxResponseBytes()) {
-            return transfer::tooLarge;
+            return () -> read.recipient.fail(WatchReply.tooLarge(read.watcher.id(), read.end.main(), maxResponseBytes()));
         }
-        if (read.position.equals(transfer.end()) || (fragments && read.bytes >= pageBytes / 2)) {
-            EventBlock block = EventBlock.ofRevision(transfer.end().main(), read.events);
-            return () -> transfer.send(block, read.position);
+        if (read.position.equals(read.end) || (fragments && read.bytes >= pageBytes / 2)) {
+            EventBlock block = EventBlock.ofRevision(read.end.main(), read.events);
+            return () -> read.recipient.send(block, read.position);
         }
         return null;
     }

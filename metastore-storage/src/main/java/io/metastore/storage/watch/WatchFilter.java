@@ -4,10 +4,10 @@ import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.KeyRange;
 
 /**
- * A watcher's range and options. Watchers with equal interest receive the same events, which are
+ * A watcher's range and options. Watchers with equal filters receive the same events, which are
  * built once for all.
  */
-record Interest(KeyRange range, boolean puts, boolean deletes, boolean prevKv) {
+record WatchFilter(KeyRange range, boolean puts, boolean deletes, boolean prevKv) {
 
     boolean includes(Change change) {
         return kindIncluded(change) && range.contains(change.key());

@@ -15,38 +15,38 @@ import java.util.function.BiConsumer;
  * One pass over a large revision, shared by many watchers, that finds where their events are and how large they are.
  * Confined to the catch-up thread.
  */
-final class Survey {
-    /** The position and size of the revision's events that match one {@link Interest}. */
+final class LargeRevisionScan {
+    /** The position and size of the revision's events that match one {@link WatchFilter}. */
     private static final class Extent {
-        final Interest interest;
+        final WatchFilter filter;
         long firstSub;
         long lastSub;
         long bytes;
 
-        Extent(Interest interest) {
-            this.interest = interest;
+        Extent(WatchFilter filter) {
+            this.filter = filter;
         }
 
         void add(Change change, int previousBytes) {
-            if (interest.kindIncluded(change)) {
+            if (filter.kindIncluded(change)) {
                 lastSub = change.revision().sub();
                 if (bytes == 0) {
                     firstSub = lastSub;
                 }
-                bytes += (long) Transfer.EVENT_BYTES
+                bytes += (long) LargeRevisionReader.EVENT_BYTES
                         + change.keyValue().length
-                        + (interest.prevKv() ? previousBytes : 0);
+                        + (filter.prevKv() ? previousBytes : 0);
             }
         }
     }
 
     private final long revision;
-    private final Map<Lane, List<Watcher>> watchers = new LinkedHashMap<>();
-    private final Map<Interest, Extent> extents = new HashMap<>();
+    private final Map<EventLoopWatches, List<Watcher>> watchers = new LinkedHashMap<>();
+    private final Map<WatchFilter, Extent> extents = new HashMap<>();
     private final WatcherIndex<Extent> index = new WatcherIndex<>();
     private Revision position;
 
-    Survey(long revision) {
+    LargeRevisionScan(long revision) {
         this.revision = revision;
         this.position = new Revision(revision, 0);
     }
@@ -56,11 +56,11 @@ final class Survey {
         return position.equals(new Revision(needed, 0));
     }
 
-    void add(Watcher watcher, Lane lane) {
-        watchers.computeIfAbsent(lane, first -> new ArrayList<>()).add(watcher);
-        extents.computeIfAbsent(watcher.interest(), interest -> {
-            Extent extent = new Extent(interest);
-            index.add(interest.range(), extent);
+    void add(Watcher watcher, EventLoopWatches loop) {
+        watchers.computeIfAbsent(loop, first -> new ArrayList<>()).add(watcher);
+        extents.computeIfAbsent(watcher.filter(), filter -> {
+            Extent extent = new Extent(filter);
+            index.add(filter.range(), extent);
             return extent;
         });
     }
@@ -76,20 +76,19 @@ final class Survey {
                     (change, previousBytes) ->
                             index.forEachWatching(change.key(), extent -> extent.add(change, previousBytes)));
         } catch (CompactedException compacted) {
-            onLanes((watcher, lane) -> watcher.stream().compacted(watcher, compacted.compactRevision()));
+            onLoops((watcher, states) -> states.compacted(watcher, compacted.compactRevision()));
             return true;
         }
         if (position.main() == revision) {
             return false;
         }
-        onLanes((watcher, lane) -> {
-            Extent extent = Objects.requireNonNull(extents.get(watcher.interest()));
+        onLoops((watcher, states) -> {
+            Extent extent = Objects.requireNonNull(extents.get(watcher.filter()));
             if (extent.bytes == 0) {
-                watcher.setNext(revision + 1);
-                lane.settle(watcher);
+                states.resumeAt(watcher, revision + 1);
             } else {
                 watcher.stream()
-                        .queueTransfer(
+                        .queueLargeRevision(
                                 watcher,
                                 new Revision(revision, extent.firstSub),
                                 new Revision(revision, extent.lastSub + 1),
@@ -99,12 +98,12 @@ final class Survey {
         return true;
     }
 
-    private void onLanes(BiConsumer<Watcher, Lane> action) {
-        watchers.forEach((lane, all) -> lane.submit(
+    private void onLoops(BiConsumer<Watcher, WatcherStates> action) {
+        watchers.forEach((loop, all) -> loop.submit(
                 () -> {
                     for (Watcher watcher : all) {
                         if (watcher.state() == Watcher.State.READING) {
-                            action.accept(watcher, lane);
+                            action.accept(watcher, loop.states());
                         }
                     }
                 },

@@ -5,17 +5,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a watcher its events of one large revision, straight from history and only as fast as the client reads. It
- * holds no events while it waits. Confined to the stream's event loop ({@link Lane}).
+ * holds no events while it waits. Confined to the stream's event loop.
  *
  * <p>The stream sends nothing else meanwhile, because etcd's Go client loses responses that arrive between fragments.
  */
-final class Transfer {
-    /** The heap for an encoded event, in addition to its bytes. */
-    static final int EVENT_BYTES = 24;
-
-    private final WatchHub hub;
-    private final Lane lane;
+final class LargeRevisionSender implements LargeRevisionReader.Recipient {
+    private final LargeRevisionReader reader;
+    private final EventLoopWatches loop;
     private final WatchSubscriber subscriber;
+    private final Runnable touchStream;
     private final Watcher watcher;
     private final Revision end;
 
@@ -26,36 +24,34 @@ final class Transfer {
     private @Nullable WatchReply cancellation;
 
     /** @param bytes the estimated size of the events in {@code [start, end)} */
-    Transfer(
-            WatchHub hub,
-            Lane lane,
+    LargeRevisionSender(
+            LargeRevisionReader reader,
+            EventLoopWatches loop,
             WatchSubscriber subscriber,
+            Runnable touchStream,
             Watcher watcher,
             Revision start,
             Revision end,
             long bytes) {
-        this.hub = hub;
-        this.lane = lane;
+        this.reader = reader;
+        this.loop = loop;
         this.subscriber = subscriber;
+        this.touchStream = touchStream;
         this.watcher = watcher;
         this.position = start;
         this.end = end;
         this.nextResponseBytes =
-                watcher.wantsFragments() ? Math.min(bytes, 3L * hub.transfers().pageBytes() / 2) : bytes;
+                watcher.wantsFragments() ? Math.min(bytes, 3L * reader.pageBytes() / 2) : bytes;
     }
 
     Watcher watcher() {
         return watcher;
     }
 
-    Revision end() {
-        return end;
-    }
-
     /** Continues while the subscriber is ready. Returns true once the stream may send other responses again. */
     boolean advance() {
-        if (!watcher.wantsFragments() && nextResponseBytes > hub.transfers().maxResponseBytes()) {
-            tooLarge();
+        if (!watcher.wantsFragments() && nextResponseBytes > reader.maxResponseBytes()) {
+            fail(WatchReply.tooLarge(watcher.id(), end.main(), reader.maxResponseBytes()));
         }
         if (cancellation != null) {
             subscriber.write(cancellation);
@@ -63,7 +59,7 @@ final class Transfer {
         }
         if (isActive() && !reading && subscriber.reserve(nextResponseBytes)) {
             reading = true;
-            hub.transfers().request(this, position);
+            reader.request(this, watcher, position, end);
         }
         return !isActive();
     }
@@ -77,20 +73,21 @@ final class Transfer {
         return true;
     }
 
-    /** Catch-up thread: passes the result of a read to the lane. */
-    void submit(Runnable result, Runnable taken) {
-        lane.submit(
+    @Override
+    public void submit(Runnable result, Runnable taken) {
+        loop.submit(
                 () -> {
                     reading = false;
                     if (isActive()) {
                         result.run();
-                        watcher.stream().touch();
+                        touchStream.run();
                     }
                 },
                 taken);
     }
 
-    void send(EventBlock block, Revision next) {
+    @Override
+    public void send(EventBlock block, Revision next) {
         if (!subscriber.isReady() || !subscriber.reserve(block.bytes())) {
             nextResponseBytes = block.bytes();
             // The events are reread from history once the stream can send again.
@@ -99,29 +96,21 @@ final class Transfer {
         position = next;
         done = next.equals(end);
         watcher.markNotified();
-        hub.eventsTold(block.eventCount());
-        hub.eventsTaken(block.eventCount());
+        loop.counters().eventsQueued(block.eventCount());
+        loop.counters().eventsTaken(block.eventCount());
         WatchReply reply = WatchReply.part(watcher, block, !done);
         subscriber.write(reply);
-        lane.written(reply);
+        loop.written(reply);
         subscriber.flush();
         if (done && watcher.state() == Watcher.State.READING) {
-            watcher.setNext(end.main() + 1);
-            lane.settle(watcher);
+            loop.states().resumeAt(watcher, end.main() + 1);
         }
     }
 
-    void compacted(long compactRevision) {
-        fail(WatchReply.compacted(watcher.id(), compactRevision));
-    }
-
-    void tooLarge() {
-        fail(WatchReply.tooLarge(watcher.id(), end.main(), hub.transfers().maxResponseBytes()));
-    }
-
-    private void fail(WatchReply reply) {
+    @Override
+    public void fail(WatchReply reply) {
         if (isActive()) {
-            watcher.moveTo(Watcher.State.COMPACTED);
+            loop.states().fail(watcher);
             cancellation = reply;
         }
     }

@@ -1,0 +1,221 @@
+package io.metastore.storage.watch;
+
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.watch.Watcher.State;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/**
+ * Makes every state transition and cursor move of one event loop's watchers, and indexes the synced ones.
+ * {@code docs/internals/watches.md} draws the states. Confined to the event loop.
+ */
+final class WatcherStates {
+    private final WatchHistory history;
+    private final int maxReplyBytes;
+    private final WatchCounters counters;
+    private final Consumer<Watcher> catchUp;
+
+    private long revision;
+    private final Map<WatchFilter, WatcherGroup> groups = new HashMap<>();
+    private final WatcherIndex<WatcherGroup> index = new WatcherIndex<>();
+    private final RecentBatches recent;
+
+    WatcherStates(WatchHistory history, WatchConfig config, WatchCounters counters, Consumer<Watcher> catchUp) {
+        this.history = history;
+        this.maxReplyBytes = config.maxReplyBytes();
+        this.counters = counters;
+        this.catchUp = catchUp;
+        this.recent = new RecentBatches(config.maxRecentBytes());
+    }
+
+    /**
+     * Reads the starting revision. This must follow registration with the hub, because batches
+     * published before that are only in the store.
+     */
+    void readStartRevision() {
+        revision = history.currentRevision();
+    }
+
+    /** The last revision processed. A synced watcher has received everything up to it, or starts later. */
+    long revision() {
+        return revision;
+    }
+
+    void forEachWatching(Key key, Consumer<WatcherGroup> visitor) {
+        index.forEachWatching(key, visitor);
+    }
+
+    /** Moves past a batch that has been matched to the synced watchers. */
+    void advance(Batch batch) {
+        revision = batch.to();
+        recent.add(batch);
+    }
+
+    /** Moves past a gap. Watchers outside the changed ranges stay synced. */
+    void skipTo(long newRevision, List<KeyRange> changed) {
+        recent.clear();
+        if (newRevision <= revision) {
+            return;
+        }
+        long from = revision + 1;
+        revision = newRevision;
+        for (WatcherGroup group : List.copyOf(groups.values())) {
+            if (changed.stream()
+                    .allMatch(range -> range.intersect(group.filter().range()).isEmpty())) {
+                continue;
+            }
+            for (int slot = group.size() - 1; slot >= 0; slot--) {
+                Watcher watcher = group.watcher(slot);
+                if (watcher.next() <= newRevision) {
+                    resumeAt(watcher, Math.max(watcher.next(), from));
+                }
+            }
+        }
+    }
+
+    void start(Watcher watcher) {
+        counters.countUnsynced(1);
+        long compacted = history.compactedRevision();
+        if (watcher.next() < compacted) {
+            compacted(watcher, compacted);
+        } else {
+            resumeAt(watcher, watcher.next());
+        }
+    }
+
+    /** Moves the cursor, and assigns the watcher its state according to it. */
+    void resumeAt(Watcher watcher, long next) {
+        watcher.setNext(next);
+        if (next > revision) {
+            moveTo(watcher, State.SYNCED);
+            return;
+        }
+        if (!watcher.stream().hasCapacityFor(watcher)) {
+            moveTo(watcher, State.WAITING);
+            return;
+        }
+        moveTo(watcher, State.READING);
+        if (!recent.coversRevision(next)) {
+            catchUp.accept(watcher);
+            return;
+        }
+        counters.eventsQueued(offer(watcher, recent.find(watcher.filter(), next), revision));
+        if (watcher.state() == State.READING) {
+            resumeAt(watcher, revision + 1);
+        }
+    }
+
+    /** Encodes events for this watcher alone, and returns how many of them its stream accepted. */
+    long offer(Watcher watcher, List<WatchEvent> events, long covered) {
+        return offer(watcher, EventBlock.cut(events, watcher.filter().prevKv(), history, maxReplyBytes, 1), covered);
+    }
+
+    /**
+     * Offers blocks to the watcher's stream until it rejects one.
+     * @param covered the revision that the last block covers, if beyond its own events
+     */
+    private long offer(Watcher watcher, Iterator<EventBlock> blocks, long covered) {
+        long queuedEvents = 0;
+        while (blocks.hasNext()) {
+            EventBlock block = blocks.next();
+            long header = blocks.hasNext() ? block.lastRevision() : Math.max(covered, block.lastRevision());
+            if (!offer(watcher, block, header)) {
+                break;
+            }
+            queuedEvents += block.eventCount();
+        }
+        return queuedEvents;
+    }
+
+    /**
+     * If the stream rejects the block, the watcher waits with its cursor at that block.
+     */
+    boolean offer(Watcher watcher, EventBlock block, long header) {
+        if (watcher.stream().offer(watcher, block, header)) {
+            return true;
+        }
+        watcher.setNext(block.firstRevision());
+        moveTo(watcher, State.WAITING);
+        return false;
+    }
+
+    void take(List<Delivery> deliveries) {
+        long queuedEvents = 0;
+        for (Delivery delivery : deliveries) {
+            Watcher watcher = delivery.watcher();
+            if (watcher.state() != State.READING) {
+                continue; // canceled meanwhile
+            }
+            if (delivery.isCompacted()) {
+                compacted(watcher, delivery.compactRevision());
+                continue;
+            }
+            queuedEvents += offer(watcher, delivery.blocks().iterator(), delivery.next() - 1);
+            if (watcher.state() == State.READING) {
+                resumeAt(watcher, delivery.next());
+            }
+        }
+        counters.eventsQueued(queuedEvents);
+    }
+
+    void compacted(Watcher watcher, long compactRevision) {
+        fail(watcher);
+        watcher.stream().queueCompacted(watcher, compactRevision);
+    }
+
+    /** Stops a watcher that cannot receive its next revision. The caller notifies the client. */
+    void fail(Watcher watcher) {
+        moveTo(watcher, State.COMPACTED);
+    }
+
+    void close(Watcher watcher) {
+        moveTo(watcher, State.CLOSED);
+    }
+
+    private void moveTo(Watcher watcher, State state) {
+        if (watcher.isSynced()) {
+            leave(watcher);
+        }
+        counters.countUnsynced(unsynced(state) - unsynced(watcher.state()));
+        watcher.setState(state);
+        if (state == State.SYNCED) {
+            join(watcher);
+        } else if (state == State.WAITING) {
+            watcher.stream().awaitCapacity(watcher);
+        }
+    }
+
+    /**
+     * A watcher cancelled by compaction counts as unsynced, because its client missed events.
+     */
+    private static int unsynced(State state) {
+        return switch (state) {
+            case READING, WAITING, COMPACTED -> 1;
+            case SYNCED, CLOSED -> 0;
+        };
+    }
+
+    private void join(Watcher watcher) {
+        WatcherGroup group = groups.get(watcher.filter());
+        if (group == null) {
+            group = new WatcherGroup(watcher.filter());
+            groups.put(group.filter(), group);
+            index.add(group.filter().range(), group);
+        }
+        group.add(watcher);
+    }
+
+    private void leave(Watcher watcher) {
+        WatcherGroup group = Objects.requireNonNull(groups.get(watcher.filter()));
+        group.remove(watcher);
+        if (group.isEmpty()) {
+            groups.remove(group.filter());
+            index.remove(group.filter().range(), group);
+        }
+    }
+}

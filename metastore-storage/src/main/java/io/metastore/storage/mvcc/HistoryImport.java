@@ -85,9 +85,9 @@ public final class HistoryImport {
                 superseded == null ? 0 : superseded.sub(),
                 superseded == null ? 0 : superseded.keyValueBytes(),
                 keyValue.length);
-        KeyVersion head = KeyVersion.parse(key, record, keyValue, 0);
+        KeyVersion version = KeyVersion.parse(key, record, keyValue, 0);
         batch.put(Bucket.REV, History.key(main, sub), scratch, record.encodeHeader(scratch), keyValue);
-        pending.put(key, head);
+        pending.put(key, version);
         bytesInUse += record.cost();
         long leaseBefore = before == null || before.isTombstone() ? 0 : before.lease();
         if (leaseBefore != parsed.getLease()) {
@@ -143,7 +143,7 @@ public final class HistoryImport {
     }
 
     private void write() {
-        pending.values().forEach(head -> keys.put(batch, head));
+        pending.values().forEach(version -> keys.put(batch, version));
         engine.write(batch);
         batch.clear();
         pending.values().forEach(keys::written);

@@ -5,7 +5,7 @@ import io.metastore.storage.mvcc.internal.count.BlockCopy;
 import io.metastore.storage.mvcc.internal.count.KeyCounts;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
-import io.metastore.storage.mvcc.internal.txn.HeadSource;
+import io.metastore.storage.mvcc.internal.txn.VersionSource;
 import io.metastore.storage.mvcc.internal.txn.PublishedView;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import io.metastore.storage.mvcc.internal.txn.StoreState;
@@ -77,20 +77,20 @@ public final class KeyBrowser {
             PublishedView view = new PublishedView(txn, txn.revision());
             List<Child> children = new ArrayList<>();
             long nameBytes = 0;
-            KeyVersion head = seek(view, level, from);
-            while (head != null) {
-                Key subtree = subtreeOf(head.key(), prefix.length(), delimiter);
+            KeyVersion version = seek(view, level, from);
+            while (version != null) {
+                Key subtree = subtreeOf(version.key(), prefix.length(), delimiter);
                 Child child = subtree == null
-                        ? new Child(head.key(), false, 1, head.keyValueLength(), true)
+                        ? new Child(version.key(), false, 1, version.keyValueLength(), true)
                         : measure(txn, view, subtree, level);
                 children.add(child);
                 nameBytes += child.name().length();
                 Key end = subtree == null
-                        ? head.key().successor()
+                        ? version.key().successor()
                         : KeyRange.ofPrefix(subtree).end();
-                head = end == null ? null : seek(view, level, end);
-                if (head != null && (children.size() == limit || nameBytes >= PAGE_NAME_BYTES)) {
-                    return new Page(children, shortestSeparator(child.name(), head.key()));
+                version = end == null ? null : seek(view, level, end);
+                if (version != null && (children.size() == limit || nameBytes >= PAGE_NAME_BYTES)) {
+                    return new Page(children, shortestSeparator(child.name(), version.key()));
                 }
             }
             return new Page(children, null);
@@ -116,9 +116,9 @@ public final class KeyBrowser {
             long nameBytes = 0;
             Key previous = from;
             for (KeyRange range : ranges) {
-                HeadSource.Heads heads = view.heads(range, false);
-                for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
-                    Key key = head.key();
+                VersionSource.Versions versions = view.versions(range, false);
+                for (KeyVersion version = versions.next(); version != null; version = versions.next()) {
+                    Key key = version.key();
                     if (matches.size() == limit || scanned == MAX_SCANNED_KEYS || nameBytes >= PAGE_NAME_BYTES) {
                         return new Matches(matches, scanned, shortestSeparator(previous, key));
                     }
@@ -146,9 +146,9 @@ public final class KeyBrowser {
 
     private static @Nullable KeyVersion seek(PublishedView view, List<KeyRange> ranges, Key from) {
         for (KeyRange range : intersect(ranges, new KeyRange(from, null))) {
-            KeyVersion head = view.heads(range, false).next();
-            if (head != null) {
-                return head;
+            KeyVersion version = view.versions(range, false).next();
+            if (version != null) {
+                return version;
             }
         }
         return null;
@@ -159,16 +159,16 @@ public final class KeyBrowser {
         long bytes = 0;
         boolean exact = true;
         for (KeyRange range : intersect(visible, KeyRange.ofPrefix(prefix))) {
-            HeadSource.Heads heads = view.heads(range, false);
+            VersionSource.Versions versions = view.versions(range, false);
             LongSummaryStatistics sizes = new LongSummaryStatistics();
-            KeyVersion head = heads.next();
-            for (; head != null && sizes.getCount() < MAX_MEASURED_KEYS; head = heads.next()) {
-                sizes.accept(head.keyValueLength());
+            KeyVersion version = versions.next();
+            for (; version != null && sizes.getCount() < MAX_MEASURED_KEYS; version = versions.next()) {
+                sizes.accept(version.keyValueLength());
             }
             keys += sizes.getCount();
             bytes += sizes.getSum();
-            if (head != null) {
-                KeyRange rest = new KeyRange(head.key(), range.end());
+            if (version != null) {
+                KeyRange rest = new KeyRange(version.key(), range.end());
                 long count = view.count(rest);
                 keys += count;
                 bytes += Math.round(count * sampleMeanSize(txn, rest, sizes.getAverage()));
@@ -190,7 +190,7 @@ public final class KeyBrowser {
             }
             try (CurrentKeys.Scan scan = txn.keys().scan(part, false)) {
                 for (int i = 0; i < SAMPLES_PER_BLOCK && scan.next(); i++) {
-                    txn.checkSettled();
+                    txn.abortIfRestorePending();
                     RecordHeader record = scan.record();
                     if (!record.tombstone()) {
                         sizes.accept(record.keyValueBytes());

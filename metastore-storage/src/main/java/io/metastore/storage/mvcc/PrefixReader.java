@@ -154,11 +154,11 @@ public final class PrefixReader {
         Key end = sortsAfter(blocks.end(block), range.end()) ? range.end() : blocks.end(block);
         try (CurrentKeys.Scan scan = txn.keys().scan(new KeyRange(start, end), false)) {
             while (scan.next()) {
-                txn.checkSettled();
+                txn.abortIfRestorePending();
                 RecordHeader record = scan.record();
                 boolean isAlive = record.main() <= blocks.revision()
                         ? !record.tombstone()
-                        : txn.versions().isAliveAt(scan.head(), blocks.revision());
+                        : txn.versions().isAliveAt(scan.version(), blocks.revision());
                 if (isAlive) {
                     // For a key changed since the revision, use its previous version, which is nearly always the right
                     // one.

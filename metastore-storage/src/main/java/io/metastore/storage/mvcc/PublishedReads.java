@@ -46,7 +46,7 @@ final class PublishedReads implements ReadView {
 
     @Override
     public @Nullable Head head(Key key) {
-        return Head.ofNullable(view.head(key));
+        return Head.ofNullable(view.withValue(key));
     }
 
     @Override
@@ -60,12 +60,12 @@ final class PublishedReads implements ReadView {
             Head head = metadata(range.start());
             return head == null || more.test(head);
         }
-        return view.heads(range, false).allMatch(version -> more.test(new Head(version)));
+        return view.versions(range, false).allMatch(version -> more.test(new Head(version)));
     }
 
     @Override
     public boolean forEachHead(KeyRange range, Predicate<Head> more) {
-        return view.withValues(view.heads(range, false)).allMatch(version -> more.test(new Head(version)));
+        return view.withValues(view.versions(range, false)).allMatch(version -> more.test(new Head(version)));
     }
 
     @Override

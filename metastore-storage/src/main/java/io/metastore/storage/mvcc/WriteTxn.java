@@ -10,7 +10,7 @@ import io.metastore.storage.mvcc.internal.cache.ValueLoader;
 import io.metastore.storage.mvcc.internal.compaction.Erasure;
 import io.metastore.storage.mvcc.internal.count.LiveDelta;
 import io.metastore.storage.mvcc.internal.index.PendingKeys;
-import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyValues;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
@@ -18,7 +18,7 @@ import io.metastore.storage.mvcc.internal.record.Meta;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import io.metastore.storage.mvcc.internal.txn.AscendingReader;
 import io.metastore.storage.mvcc.internal.txn.ChangedRanges;
-import io.metastore.storage.mvcc.internal.txn.HeadSource;
+import io.metastore.storage.mvcc.internal.txn.VersionSource;
 import io.metastore.storage.mvcc.internal.txn.PendingView;
 import io.metastore.storage.mvcc.internal.txn.RangeReader;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
@@ -162,11 +162,11 @@ public final class WriteTxn implements ReadView {
         done++;
         operations.deletes.increment();
         if (range.isSingleKey()) {
-            KeyVersion head = live(range.start());
-            if (head == null) {
+            KeyVersion version = live(range.start());
+            if (version == null) {
                 return 0;
             }
-            delete(head, false, deleted);
+            delete(version, false, deleted);
             return 1;
         }
         RangeDeletion deletion = new RangeDeletion(range, deleted);
@@ -180,27 +180,27 @@ public final class WriteTxn implements ReadView {
         private static final int KEYS_PER_CALL = 16;
 
         private final PendingView now = now();
-        private final HeadSource.Heads heads;
+        private final VersionSource.Versions versions;
         private final @Nullable Consumer<Head> deleted;
         private long keptBytes;
         private long count;
 
         RangeDeletion(KeyRange range, @Nullable Consumer<Head> deleted) {
-            this.heads = now.headsToChange(range);
+            this.versions = now.versionsToChange(range);
             this.deleted = deleted;
         }
 
         /** Returns false at the end of the range. */
         boolean deleteSome() {
             for (int i = 0; i < KEYS_PER_CALL; i++) {
-                KeyVersion head = heads.next();
-                if (head == null) {
+                KeyVersion version = versions.next();
+                if (version == null) {
                     return false;
                 }
                 // The first values stay, so that a small deletion with prev_kv does not read them again.
-                keptBytes += head.keyValueLength();
+                keptBytes += version.keyValueLength();
                 boolean large = stagedRevision != 0 && count > maxChunkBytes / CHUNK_BYTES_PER_DELETED_KEY;
-                delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), large, deleted);
+                delete(keptBytes <= ValueLoader.BATCH_BYTES ? version : now.slim(version), large, deleted);
                 count++;
             }
             return true;
@@ -227,9 +227,9 @@ public final class WriteTxn implements ReadView {
             }
             done += page.size();
             operations.deletes.add(page.size());
-            for (KeyVersion head : newestOf(page)) {
-                if (!head.isTombstone()) {
-                    delete(head, large, deleted);
+            for (KeyVersion version : newestOf(page)) {
+                if (!version.isTombstone()) {
+                    delete(version, large, deleted);
                 }
             }
         }
@@ -331,7 +331,7 @@ public final class WriteTxn implements ReadView {
         if (revision < compactMark) {
             throw new EtcdException(EtcdError.COMPACTED);
         }
-        HeadSource source = new PendingView(ReadTxn.begin(store), pending, revision, stagedRevision);
+        VersionSource source = new PendingView(ReadTxn.begin(store), pending, revision, stagedRevision);
         RangeReader reader = new RangeReader(query, source, responseBytes, maxResponseBytes);
         long heldBytes = responseBytes;
         try {
@@ -349,13 +349,13 @@ public final class WriteTxn implements ReadView {
             Head head = head(range.start());
             return head == null || more.test(head);
         }
-        return now().heads(range, false).allMatch(version -> more.test(new Head(version)));
+        return now().versions(range, false).allMatch(version -> more.test(new Head(version)));
     }
 
     @Override
     public boolean forEachHead(KeyRange range, Predicate<Head> more) {
         PendingView now = now();
-        return now.withValues(now.heads(range, false)).allMatch(version -> more.test(new Head(version)));
+        return now.withValues(now.versions(range, false)).allMatch(version -> more.test(new Head(version)));
     }
 
     /**
@@ -497,8 +497,8 @@ public final class WriteTxn implements ReadView {
 
     private void putNewestVersions() {
         assert tombstones.heapBytes() == 0 : "tombstones must be staged on their own";
-        for (PendingKeys.Version version : pending.all()) {
-            store.keys().put(batch, version.head());
+        for (PendingKeys.Entry entry : pending.all()) {
+            store.keys().put(batch, entry.version());
         }
     }
 
@@ -543,8 +543,8 @@ public final class WriteTxn implements ReadView {
      * The newest version as the batch sees it, possibly a tombstone.
      */
     private @Nullable KeyVersion newest(Key key) {
-        PendingKeys.Version changed = pending.newest(key);
-        return changed != null ? changed.head() : store.keys().newestForWriter(key);
+        PendingKeys.Entry changed = pending.newest(key);
+        return changed != null ? changed.version() : store.keys().newestForWriter(key);
     }
 
     /** The newest versions of those ascending keys that have one. Stored versions are metadata only. */
@@ -558,17 +558,17 @@ public final class WriteTxn implements ReadView {
                         keys.get(0).bytes(),
                         keys.get(keys.size() - 1).bytes())) {
             for (Key key : keys) {
-                PendingKeys.Version changed = pending.isEmpty() ? null : pending.newest(key);
+                PendingKeys.Entry changed = pending.isEmpty() ? null : pending.newest(key);
                 if (changed != null) {
-                    found.add(changed.head());
+                    found.add(changed.version());
                     continue;
                 }
                 byte[] stored = rows == null ? null : rows.tryGet(key.bytes());
-                KeyVersion head = stored == null
+                KeyVersion version = stored == null
                         ? store.keys().newestForWriter(key)
-                        : HeadRecord.decodeNumbers(key, stored, 0, stored.length, store.history());
-                if (head != null) {
-                    found.add(head.slim(store.history()));
+                        : CurrentRecord.decodeNumbers(key, stored, 0, stored.length, store.history());
+                if (version != null) {
+                    found.add(version.slim(store.history()));
                 }
             }
         }
@@ -576,18 +576,18 @@ public final class WriteTxn implements ReadView {
     }
 
     /** @param large once true, it must stay true until the operation ends with {@link #stageTombstones} */
-    private void delete(KeyVersion head, boolean large, @Nullable Consumer<Head> deleted) {
+    private void delete(KeyVersion version, boolean large, @Nullable Consumer<Head> deleted) {
         if (deleted != null) {
-            deleted.accept(new Head(head));
+            deleted.accept(new Head(version));
         }
         if (!large) {
-            add(head.key(), KeyValues.encodeTombstone(head.key()), RecordHeader.Kind.TOMBSTONE, head);
+            add(version.key(), KeyValues.encodeTombstone(version.key()), RecordHeader.Kind.TOMBSTONE, version);
             return;
         }
         if (!pending.isEmpty()) {
             stage();
         }
-        tombstones.add(head, lastRevision + 1, sub++);
+        tombstones.add(version, lastRevision + 1, sub++);
         records++;
         liveKeys--;
         if (tombstones.heapBytes() > Math.min(maxChunkBytes, LATER_CHUNK_BYTES)) {
@@ -613,10 +613,10 @@ public final class WriteTxn implements ReadView {
                 superseded == null ? 0 : superseded.sub(),
                 superseded == null ? 0 : superseded.keyValueBytes(),
                 keyValue.length);
-        KeyVersion head = KeyVersion.parse(key, record, keyValue, 0);
+        KeyVersion version = KeyVersion.parse(key, record, keyValue, 0);
         int headerBytes = record.encodeHeader(scratch);
         batch.put(Bucket.REV, History.key(record.main(), record.sub()), scratch, headerBytes, keyValue);
-        pending.add(head, before);
+        pending.add(version, before);
         records++;
         chunkBytes += CHANGE_BYTES + 3L * keyValue.length + 8L * key.length();
         eventBytes += (long) keyValue.length + record.supersededBytes();
@@ -626,6 +626,6 @@ public final class WriteTxn implements ReadView {
             deltas.add(new LiveDelta(key, record.main(), record.liveDelta()));
             liveKeys += record.liveDelta();
         }
-        return head;
+        return version;
     }
 }

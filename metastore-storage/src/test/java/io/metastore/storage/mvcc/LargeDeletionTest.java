@@ -53,8 +53,8 @@ class LargeDeletionTest {
         int batches = 100_000;
         for (int i = 0; i < batches; i++) {
             pending.add(tombstone(i), null);
-            for (PendingKeys.Version version : pending.all()) {
-                found += version.head().isTombstone() ? 1 : 0;
+            for (PendingKeys.Entry entry : pending.all()) {
+                found += entry.version().isTombstone() ? 1 : 0;
             }
             pending.clear();
         }

@@ -1,7 +1,7 @@
 package io.metastore.storage.mvcc.internal.cache;
 
 import io.metastore.storage.mvcc.Key;
-import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
@@ -61,7 +61,7 @@ final class CacheShard {
                     return null;
                 }
                 byte[] payload = records.payload(position);
-                return HeadRecord.decodeWhole(key, payload, 0, payload.length);
+                return CurrentRecord.decodeWhole(key, payload, 0, payload.length);
             }
             spilled = region == null ? SpillRegion.NONE : region.find(hash);
             stamp = stamps.get(stripe(hash));
@@ -76,12 +76,12 @@ final class CacheShard {
             return null;
         }
         int start = KeyedBytes.payloadAt(record, 0);
-        if (HeadRecord.isNumbersOnly(record, start)) {
+        if (CurrentRecord.isNumbersOnly(record, start)) {
             return null;
         }
         int end = start + KeyedBytes.payloadLengthAt(record, 0);
         promote(bytes, hash, record, start, end, stamp);
-        return HeadRecord.decodeWhole(key, record, start, end);
+        return CurrentRecord.decodeWhole(key, record, start, end);
     }
 
     /**
@@ -96,7 +96,7 @@ final class CacheShard {
             int position = records.find(bytes, hash);
             if (position != KeyedBytes.NONE) {
                 byte[] payload = records.payload(position);
-                return HeadRecord.decodeNumbers(key, payload, 0, payload.length, history);
+                return CurrentRecord.decodeNumbers(key, payload, 0, payload.length, history);
             }
             spilled = region == null ? SpillRegion.NONE : region.find(hash);
         } finally {
@@ -108,9 +108,9 @@ final class CacheShard {
         }
         int start = KeyedBytes.payloadAt(record, 0);
         int end = start + KeyedBytes.payloadLengthAt(record, 0);
-        return HeadRecord.isNumbersOnly(record, start)
-                ? HeadRecord.decodeNumbers(key, record, start, end, history)
-                : HeadRecord.decodeWhole(key, record, start, end);
+        return CurrentRecord.isNumbersOnly(record, start)
+                ? CurrentRecord.decodeNumbers(key, record, start, end, history)
+                : CurrentRecord.decodeWhole(key, record, start, end);
     }
 
     int stamp(int hash) {
@@ -147,22 +147,22 @@ final class CacheShard {
     /**
      * Replaces the key's record by the new version, which the engine holds.
      *
-     * @param scratch of {@link HeadRecord#MAX_NUMBERS_BYTES}
+     * @param scratch of {@link CurrentRecord#MAX_NUMBERS_BYTES}
      */
-    void written(KeyVersion head, int hash, byte[] scratch) {
+    void written(KeyVersion version, int hash, byte[] scratch) {
         // Bump the stamp before locking, so that a reader inserts an older version either before
         // our lookup or not at all.
         stamps.incrementAndGet(stripe(hash));
-        byte[] key = head.key().bytes();
+        byte[] key = version.key().bytes();
         lock.lock();
         try {
             int position = records.find(key, hash);
-            int headerLength = head.record().encodeHeader(scratch);
-            int length = headerLength + head.keyValueLength();
+            int headerLength = version.record().encodeHeader(scratch);
+            int length = headerLength + version.keyValueLength();
             boolean isSmall = length <= MAX_WRITTEN_BYTES;
             boolean isWhole = isSmall || (isKeptWhole(position) && records.takes(key.length, length));
             if (!isWhole) {
-                length = HeadRecord.encodeNumbers(head, scratch);
+                length = CurrentRecord.encodeNumbers(version, scratch);
                 headerLength = length;
             }
             boolean isNew = position == KeyedBytes.NONE;
@@ -180,7 +180,7 @@ final class CacheShard {
             }
             records.write(position, 0, scratch, 0, headerLength);
             if (isWhole) {
-                records.write(position, headerLength, head.buffer(), head.offset(), head.keyValueLength());
+                records.write(position, headerLength, version.buffer(), version.offset(), version.keyValueLength());
             }
             records.setClean(position, false);
             records.setTouched(position, isSmall && !isNew);
@@ -289,7 +289,7 @@ final class CacheShard {
     }
 
     private boolean hasValue(int position) {
-        return !HeadRecord.isNumbersOnly(records.firstPayloadByte(position));
+        return !CurrentRecord.isNumbersOnly(records.firstPayloadByte(position));
     }
 
     private boolean isKeptWhole(int position) {

@@ -6,7 +6,7 @@ import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
-import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
@@ -29,7 +29,7 @@ public final class CurrentKeys {
     private final History history;
     private final int maxWholeBytes;
     // Confined to the writer.
-    private final byte[] scratch = new byte[HeadRecord.MAX_NUMBERS_BYTES];
+    private final byte[] scratch = new byte[CurrentRecord.MAX_NUMBERS_BYTES];
     // The writer's last lookup since its last write (null if none), and the result. Meanwhile
     // compaction can only remove tombstones, which by then are equivalent to no record.
     private @Nullable Key lastLookupKey;
@@ -50,10 +50,10 @@ public final class CurrentKeys {
     /**
      * Writer only. The version must be in history once the batch is written.
      */
-    public void put(EngineBatch batch, KeyVersion head) {
-        boolean isWhole = storesValueOf(head);
-        int length = isWhole ? head.record().encodeHeader(scratch) : HeadRecord.encodeNumbers(head, scratch);
-        batch.put(Bucket.KV, head.key().bytes(), scratch, length, isWhole ? head.keyValue() : NOTHING);
+    public void put(EngineBatch batch, KeyVersion version) {
+        boolean isWhole = storesValueOf(version);
+        int length = isWhole ? version.record().encodeHeader(scratch) : CurrentRecord.encodeNumbers(version, scratch);
+        batch.put(Bucket.KV, version.key().bytes(), scratch, length, isWhole ? version.keyValue() : NOTHING);
     }
 
     /**
@@ -69,11 +69,11 @@ public final class CurrentKeys {
         if (stored == null) {
             return null;
         }
-        if (HeadRecord.isNumbersOnly(stored, 0)) {
-            stored = history.stored(HeadRecord.decodeNumbers(key, stored, 0, stored.length, history));
+        if (CurrentRecord.isNumbersOnly(stored, 0)) {
+            stored = history.stored(CurrentRecord.decodeNumbers(key, stored, 0, stored.length, history));
         }
         cache.offer(key, stored, stamp);
-        return HeadRecord.decodeWhole(key, stored, 0, stored.length);
+        return CurrentRecord.decodeWhole(key, stored, 0, stored.length);
     }
 
     /**
@@ -98,8 +98,8 @@ public final class CurrentKeys {
     }
 
     /** Whether {@code kv} holds the whole KeyValue of such a version, and not only its metadata. */
-    boolean storesValueOf(KeyVersion head) {
-        return head.keyValueLength() <= maxWholeBytes || head.isTombstone();
+    boolean storesValueOf(KeyVersion version) {
+        return version.keyValueLength() <= maxWholeBytes || version.isTombstone();
     }
 
     /** Like {@link #newest}, but never reads a large value. */
@@ -114,9 +114,9 @@ public final class CurrentKeys {
             return null;
         }
         cache.offer(key, stored, stamp);
-        return HeadRecord.isNumbersOnly(stored, 0)
-                ? HeadRecord.decodeNumbers(key, stored, 0, stored.length, history)
-                : HeadRecord.decodeWhole(key, stored, 0, stored.length);
+        return CurrentRecord.isNumbersOnly(stored, 0)
+                ? CurrentRecord.decodeNumbers(key, stored, 0, stored.length, history)
+                : CurrentRecord.decodeWhole(key, stored, 0, stored.length);
     }
 
     /** Caches the record that {@link #newestForWriter} will need, without a large value. */
@@ -130,23 +130,23 @@ public final class CurrentKeys {
             return;
         }
         if (stored.length > CacheShard.MAX_WRITTEN_BYTES) {
-            byte[] numbers = new byte[HeadRecord.MAX_NUMBERS_BYTES];
-            KeyVersion head = HeadRecord.decodeWhole(key, stored, 0, stored.length);
-            stored = Arrays.copyOf(numbers, HeadRecord.encodeNumbers(head, numbers));
+            byte[] numbers = new byte[CurrentRecord.MAX_NUMBERS_BYTES];
+            KeyVersion version = CurrentRecord.decodeWhole(key, stored, 0, stored.length);
+            stored = Arrays.copyOf(numbers, CurrentRecord.encodeNumbers(version, numbers));
         }
         cache.offer(key, stored, stamp);
     }
 
     /** Apply thread, when the engine holds the new version. */
-    public void written(KeyVersion head) {
+    public void written(KeyVersion version) {
         lastLookupKey = null;
-        cache.written(head);
+        cache.written(version);
     }
 
     /** Like {@link #written} for a large batch, whose versions would evict everything else from the cache. */
-    public void staged(List<KeyVersion> heads) {
+    public void staged(List<KeyVersion> versions) {
         lastLookupKey = null;
-        cache.invalidate(heads);
+        cache.invalidate(versions);
     }
 
     /**
@@ -183,7 +183,7 @@ public final class CurrentKeys {
     public static final class Scan implements AutoCloseable {
         private final Cursor cursor;
         private final History history;
-        private final byte[] header = new byte[HeadRecord.MAX_NUMBERS_BYTES];
+        private final byte[] header = new byte[CurrentRecord.MAX_NUMBERS_BYTES];
 
         private Scan(Cursor cursor, History history) {
             this.cursor = cursor;
@@ -201,17 +201,17 @@ public final class CurrentKeys {
         /**
          * The current version; metadata only if its value is large.
          */
-        public KeyVersion head() {
+        public KeyVersion version() {
             byte[] stored = cursor.value();
-            return HeadRecord.isNumbersOnly(stored, 0)
-                    ? HeadRecord.decodeNumbers(key(), stored, 0, stored.length, history)
-                    : HeadRecord.decodeWhole(null, stored, 0, stored.length);
+            return CurrentRecord.isNumbersOnly(stored, 0)
+                    ? CurrentRecord.decodeNumbers(key(), stored, 0, stored.length, history)
+                    : CurrentRecord.decodeWhole(null, stored, 0, stored.length);
         }
 
         /** The record alone, without reading the value. */
         public RecordHeader record() {
             int length = cursor.peekValue(header);
-            return HeadRecord.entry(header, 0, length);
+            return CurrentRecord.entry(header, 0, length);
         }
 
         @Override

@@ -1,7 +1,7 @@
 package io.metastore.storage.mvcc.internal.cache;
 
 import io.metastore.storage.mvcc.Key;
-import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ public final class RecordCache implements AutoCloseable {
     private final @Nullable SpillFile file;
     private final CacheShard[] parts;
     // Confined to the apply thread.
-    private final byte[] scratch = new byte[HeadRecord.MAX_NUMBERS_BYTES];
+    private final byte[] scratch = new byte[CurrentRecord.MAX_NUMBERS_BYTES];
 
     /**
      * Creates an empty cache.
@@ -90,17 +90,17 @@ public final class RecordCache implements AutoCloseable {
     }
 
     /** Apply thread, when the engine holds the new version. */
-    public void written(KeyVersion head) {
-        int hash = KeyedBytes.hash(head.key().bytes());
-        part(hash).written(head, hash, scratch);
+    public void written(KeyVersion version) {
+        int hash = KeyedBytes.hash(version.key().bytes());
+        part(hash).written(version, hash, scratch);
     }
 
     /** Like {@link #written}, but only drops the old versions. Locks each shard once. */
-    void invalidate(List<KeyVersion> heads) {
-        int[] hashes = new int[heads.size()];
+    void invalidate(List<KeyVersion> versions) {
+        int[] hashes = new int[versions.size()];
         int[] bounds = new int[parts.length + 1];
         for (int i = 0; i < hashes.length; i++) {
-            hashes[i] = KeyedBytes.hash(heads.get(i).key().bytes());
+            hashes[i] = KeyedBytes.hash(versions.get(i).key().bytes());
             bounds[KeyedBytes.part(hashes[i], parts.length)]++;
         }
         // A counting sort, which moves each bound from the end of its shard to the start.

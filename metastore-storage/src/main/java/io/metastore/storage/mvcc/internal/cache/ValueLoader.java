@@ -3,7 +3,7 @@ package io.metastore.storage.mvcc.internal.cache;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.Revision;
-import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.HistoryGoneException;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
@@ -42,32 +42,32 @@ public final class ValueLoader {
      *
      * @throws WouldBlockException if a value is not cached and the caller may not wait
      */
-    public void fill(List<KeyVersion> heads, boolean mayWait) {
+    public void fill(List<KeyVersion> versions, boolean mayWait) {
         List<Integer> missing = new ArrayList<>();
         long bytes = 0;
-        for (int i = 0; i < heads.size(); i++) {
-            KeyVersion head = heads.get(i);
-            if (head.isFull()) {
+        for (int i = 0; i < versions.size(); i++) {
+            KeyVersion version = versions.get(i);
+            if (version.isFull()) {
                 continue;
             }
-            byte[] cached = records.get(head.record().revision());
+            byte[] cached = records.get(version.record().revision());
             if (cached != null) {
-                heads.set(i, head.withRecord(cached));
+                versions.set(i, version.withRecord(cached));
                 continue;
             }
             if (!mayWait) {
                 throw WouldBlockException.INSTANCE;
             }
             missing.add(i);
-            bytes += head.keyValueLength();
+            bytes += version.keyValueLength();
             if (missing.size() == BATCH_KEYS || bytes >= BATCH_BYTES) {
-                load(heads, missing);
+                load(versions, missing);
                 missing.clear();
                 bytes = 0;
             }
         }
         if (!missing.isEmpty()) {
-            load(heads, missing);
+            load(versions, missing);
         }
     }
 
@@ -76,7 +76,7 @@ public final class ValueLoader {
         byte[] cached = records.get(revision);
         return cached == null
                 ? history.read(key, revision.main(), revision.sub())
-                : HeadRecord.decodeWhole(key, cached, 0, cached.length);
+                : CurrentRecord.decodeWhole(key, cached, 0, cached.length);
     }
 
     /** One stored record, which must exist. */
@@ -91,41 +91,41 @@ public final class ValueLoader {
         return records.bytes();
     }
 
-    private void load(List<KeyVersion> heads, List<Integer> missing) {
-        scanNeighbours(heads, missing);
-        missing.removeIf(i -> heads.get(i).isFull());
+    private void load(List<KeyVersion> versions, List<Integer> missing) {
+        scanNeighbours(versions, missing);
+        missing.removeIf(i -> versions.get(i).isFull());
         List<Revision> revisions = new ArrayList<>(missing.size());
-        missing.forEach(i -> revisions.add(heads.get(i).record().revision()));
+        missing.forEach(i -> revisions.add(versions.get(i).record().revision()));
         // A block of small records probably serves later batches too. A block of large ones does not.
-        boolean fillCache = missing.stream().anyMatch(i -> keys.storesValueOf(heads.get(i)));
+        boolean fillCache = missing.stream().anyMatch(i -> keys.storesValueOf(versions.get(i)));
         List<byte @Nullable []> stored = history.readAll(revisions, fillCache);
         for (int m = 0; m < missing.size(); m++) {
             int i = missing.get(m);
-            heads.set(i, heads.get(i).withRecord(offer(revisions.get(m), stored.get(m))));
+            versions.set(i, versions.get(i).withRecord(offer(revisions.get(m), stored.get(m))));
         }
     }
 
     /** Current values of adjacent keys share blocks in {@code kv}, but are scattered over the history. */
-    private void scanNeighbours(List<KeyVersion> heads, List<Integer> missing) {
+    private void scanNeighbours(List<KeyVersion> versions, List<Integer> missing) {
         List<Integer> wanted = new ArrayList<>(missing);
-        wanted.removeIf(i -> !keys.storesValueOf(heads.get(i)));
+        wanted.removeIf(i -> !keys.storesValueOf(versions.get(i)));
         if (wanted.size() < MIN_SCAN_KEYS) {
             return;
         }
-        wanted.sort(Comparator.comparing(i -> heads.get(i).key()));
+        wanted.sort(Comparator.comparing(i -> versions.get(i).key()));
         KeyRange range = new KeyRange(
-                heads.get(wanted.get(0)).key(),
-                heads.get(wanted.get(wanted.size() - 1)).key().successor());
+                versions.get(wanted.get(0)).key(),
+                versions.get(wanted.get(wanted.size() - 1)).key().successor());
         try (CurrentKeys.Scan scan = keys.scan(range, false)) {
             int next = 0;
             for (int steps = MIN_SCAN_KEYS; steps > 0 && next < wanted.size() && scan.next(); steps--) {
-                KeyVersion found = scan.head();
+                KeyVersion found = scan.version();
                 int i = wanted.get(next);
-                if (found.key().equals(heads.get(i).key())) {
+                if (found.key().equals(versions.get(i).key())) {
                     next++;
-                    Revision revision = heads.get(i).record().revision();
+                    Revision revision = versions.get(i).record().revision();
                     if (found.isFull() && found.record().isAt(revision.main(), revision.sub())) {
-                        heads.set(i, found);
+                        versions.set(i, found);
                         offer(revision, found.buffer());
                         steps += MAX_STEPS_PER_VALUE;
                     }

@@ -22,7 +22,7 @@ public final class IndexPage {
 
     private static final KeyVersion[] EMPTY = {};
     private static final int PAGE_BYTES = 256;
-    private static final int HEAD_BYTES = 192;
+    private static final int VERSION_BYTES = 192;
 
     public final KeyRange range;
     /** Both in key order. */
@@ -65,13 +65,13 @@ public final class IndexPage {
         long lastChange = 0;
         long lastDeletion = 0;
         long bytes = 0;
-        for (KeyVersion head : live) {
-            lastChange = Math.max(lastChange, head.modRevision());
-            bytes += bytesOf(head);
+        for (KeyVersion version : live) {
+            lastChange = Math.max(lastChange, version.modRevision());
+            bytes += bytesOf(version);
         }
-        for (KeyVersion head : deleted) {
-            lastDeletion = Math.max(lastDeletion, head.modRevision());
-            bytes += bytesOf(head);
+        for (KeyVersion version : deleted) {
+            lastDeletion = Math.max(lastDeletion, version.modRevision());
+            bytes += bytesOf(version);
         }
         return new IndexPage(
                 range,
@@ -84,8 +84,8 @@ public final class IndexPage {
     }
 
     /** The form in which the index keeps a record. */
-    static KeyVersion indexed(KeyVersion head, History history) {
-        return head.isTombstone() || head.keyValueLength() > MAX_INLINE_BYTES ? head.slim(history) : head;
+    static KeyVersion indexed(KeyVersion version, History history) {
+        return version.isTombstone() || version.keyValueLength() > MAX_INLINE_BYTES ? version.slim(history) : version;
     }
 
     public long bytes() {
@@ -123,8 +123,8 @@ public final class IndexPage {
 
     IndexPage withoutLargeValues(History history) {
         List<KeyVersion> slim = new ArrayList<>(live.length);
-        for (KeyVersion head : live) {
-            slim.add(indexed(head, history));
+        for (KeyVersion version : live) {
+            slim.add(indexed(version, history));
         }
         return of(range, slim, Arrays.asList(deleted), floor).inherit(this);
     }
@@ -158,7 +158,7 @@ public final class IndexPage {
                 .toArray();
         long cutoff = revisions[revisions.length - count - 1];
         List<KeyVersion> kept = Arrays.stream(deleted)
-                .filter(head -> head.modRevision() > cutoff)
+                .filter(version -> version.modRevision() > cutoff)
                 .toList();
         IndexPage page =
                 of(range, Arrays.asList(live), kept, Math.max(floor, cutoff)).inherit(this);
@@ -194,19 +194,19 @@ public final class IndexPage {
         return this;
     }
 
-    private List<KeyVersion> within(KeyVersion[] heads, KeyRange wanted) {
+    private List<KeyVersion> within(KeyVersion[] versions, KeyRange wanted) {
         Key end = wanted.end();
-        int from = wanted.start().compareTo(range.start()) <= 0 ? 0 : lowerBound(heads, 0, wanted.start());
-        int to = end == null || !range.endsAfter(end) ? heads.length : lowerBound(heads, from, end);
-        return Arrays.asList(heads).subList(from, to);
+        int from = wanted.start().compareTo(range.start()) <= 0 ? 0 : lowerBound(versions, 0, wanted.start());
+        int to = end == null || !range.endsAfter(end) ? versions.length : lowerBound(versions, from, end);
+        return Arrays.asList(versions).subList(from, to);
     }
 
-    private static int lowerBound(KeyVersion[] heads, int from, Key key) {
+    private static int lowerBound(KeyVersion[] versions, int from, Key key) {
         int low = from;
-        int high = heads.length;
+        int high = versions.length;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (heads[middle].key().compareTo(key) < 0) {
+            if (versions[middle].key().compareTo(key) < 0) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -221,8 +221,8 @@ public final class IndexPage {
         return both;
     }
 
-    static int bytesOf(KeyVersion head) {
-        return HEAD_BYTES + head.key().length() + (head.isFull() ? head.keyValueLength() : 0);
+    static int bytesOf(KeyVersion version) {
+        return VERSION_BYTES + version.key().length() + (version.isFull() ? version.keyValueLength() : 0);
     }
 
     /** Copies a sorted array while keys are removed and added in ascending order. */

@@ -144,12 +144,12 @@ public final class KeyIndex {
                         : changesByPage.computeIfAbsent(page.range.start(), start -> new ArrayList<>());
                 KeyRange shared = page == null ? new KeyRange(first, pages.higherKey(first)) : page.range;
                 do {
-                    KeyVersion head = batch.get(next++);
+                    KeyVersion version = batch.get(next++);
                     if (!loads.isEmpty()) {
-                        recordForLoads(head);
+                        recordForLoads(version);
                     }
                     if (changes != null) {
-                        changes.add(IndexPage.indexed(head, history));
+                        changes.add(IndexPage.indexed(version, history));
                     }
                 } while (next < batch.size() && shared.contains(batch.get(next).key()));
             }
@@ -207,14 +207,14 @@ public final class KeyIndex {
                     break;
                 }
                 checkNotRestoring.run();
-                KeyVersion head = scan.head();
-                bytesLeft -= IndexPage.bytesOf(head);
-                if (!head.isTombstone()) {
-                    live.add(head);
-                } else if (head.modRevision() > revision) {
-                    deleted.add(head.slim(history));
+                KeyVersion version = scan.version();
+                bytesLeft -= IndexPage.bytesOf(version);
+                if (!version.isTombstone()) {
+                    live.add(version);
+                } else if (version.modRevision() > revision) {
+                    deleted.add(version.slim(history));
                 } else {
-                    floor = Math.max(floor, head.modRevision());
+                    floor = Math.max(floor, version.modRevision());
                     omitted++;
                 }
             }
@@ -258,11 +258,11 @@ public final class KeyIndex {
         return bytes + page.bytes() <= maxBytes || page.omitted >= page.size() || ++offers % ADMISSION_INTERVAL == 0;
     }
 
-    private void recordForLoads(KeyVersion head) {
+    private void recordForLoads(KeyVersion version) {
         for (Load load : loads) {
-            if (load.missedBytes < MAX_MISSED_BYTES && load.range.contains(head.key())) {
-                KeyVersion indexed = IndexPage.indexed(head, history);
-                load.missed.put(head.key(), indexed);
+            if (load.missedBytes < MAX_MISSED_BYTES && load.range.contains(version.key())) {
+                KeyVersion indexed = IndexPage.indexed(version, history);
+                load.missed.put(version.key(), indexed);
                 load.missedBytes += IndexPage.bytesOf(indexed);
             }
         }

@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
 public final class PendingKeys {
 
     /** A version in the open batch, the one before it there, and whether the key was alive before the batch. */
-    public record Version(KeyVersion head, @Nullable Version older, boolean wasAlive) {}
+    public record Entry(KeyVersion version, @Nullable Entry older, boolean wasAlive) {}
 
     /** A map's table never shrinks, and each batch clears it. Few batches have more keys than this. */
     private static final int MAX_KEPT = 1 << 9;
 
     // In the order of the changes, because a memtable takes the sorted keys of a range much faster.
-    private Map<Key, Version> versions = new LinkedHashMap<>();
+    private Map<Key, Entry> entries = new LinkedHashMap<>();
     // Built on the batch's first range read.
-    private @Nullable NavigableMap<Key, Version> sorted;
+    private @Nullable NavigableMap<Key, Entry> sorted;
 
-    public @Nullable Version newest(Key key) {
-        return versions.get(key);
+    public @Nullable Entry newest(Key key) {
+        return entries.get(key);
     }
 
     /**
@@ -38,39 +38,39 @@ public final class PendingKeys {
      *
      * @param committed the newest version before the batch, if the key has not changed in it yet
      */
-    public void add(KeyVersion head, @Nullable KeyVersion committed) {
-        Version older = versions.get(head.key());
+    public void add(KeyVersion version, @Nullable KeyVersion committed) {
+        Entry older = entries.get(version.key());
         boolean wasAlive = older != null ? older.wasAlive : committed != null && !committed.isTombstone();
-        Version version = new Version(head, older, wasAlive);
-        versions.put(head.key(), version);
+        Entry entry = new Entry(version, older, wasAlive);
+        entries.put(version.key(), entry);
         if (sorted != null) {
-            sorted.put(head.key(), version);
+            sorted.put(version.key(), entry);
         }
     }
 
     public boolean isEmpty() {
-        return versions.isEmpty();
+        return entries.isEmpty();
     }
 
     /** The newest version of each key. */
-    public List<KeyVersion> heads() {
-        List<KeyVersion> heads = new ArrayList<>(versions.size());
-        for (Version version : versions.values()) {
-            heads.add(version.head());
+    public List<KeyVersion> versions() {
+        List<KeyVersion> versions = new ArrayList<>(entries.size());
+        for (Entry entry : entries.values()) {
+            versions.add(entry.version());
         }
-        return heads;
+        return versions;
     }
 
-    public Collection<Version> all() {
-        return versions.values();
+    public Collection<Entry> all() {
+        return entries.values();
     }
 
-    public NavigableMap<Key, Version> in(KeyRange range) {
-        if (versions.isEmpty() || range.isEmpty()) {
+    public NavigableMap<Key, Entry> in(KeyRange range) {
+        if (entries.isEmpty() || range.isEmpty()) {
             return Collections.emptyNavigableMap();
         }
         if (sorted == null) {
-            sorted = new TreeMap<>(versions);
+            sorted = new TreeMap<>(entries);
         }
         return range.end() == null
                 ? sorted.tailMap(range.start(), true)
@@ -78,10 +78,10 @@ public final class PendingKeys {
     }
 
     public void clear() {
-        if (versions.size() > MAX_KEPT) {
-            versions = new LinkedHashMap<>();
+        if (entries.size() > MAX_KEPT) {
+            entries = new LinkedHashMap<>();
         } else {
-            versions.clear();
+            entries.clear();
         }
         sorted = null;
     }

@@ -46,7 +46,7 @@ public final class VersionIndex {
         VersionList known = known(key);
         int position = known.lowerBound(next.supersededMain(), next.supersededSub());
         if (known.isAt(position, next.supersededMain(), next.supersededSub())) {
-            return known.head(position, key, history);
+            return known.version(position, key, history);
         }
         KeyVersion found = history.read(key, next.supersededMain(), next.supersededSub());
         if (found != null) {

@@ -71,7 +71,7 @@ public final class VersionList {
                 (int) fields[at + LENGTHS]);
     }
 
-    public KeyVersion head(int position, Key key, History history) {
+    public KeyVersion version(int position, Key key, History history) {
         int at = position * FIELDS;
         return KeyVersion.ofNumbers(
                 key, header(position), fields[at + CREATE_REVISION], fields[at + VERSION], fields[at + LEASE], history);
@@ -109,16 +109,16 @@ public final class VersionList {
     }
 
     @SuppressWarnings("EnumOrdinal") // never stored on disk
-    private static void pack(KeyVersion head, long[] target, int at) {
-        RecordHeader header = head.record();
+    private static void pack(KeyVersion version, long[] target, int at) {
+        RecordHeader header = version.record();
         target[at + MAIN] = header.main();
         target[at + SUB] = header.sub();
         target[at + SUPERSEDED_MAIN] = header.supersededMain();
         target[at + SUPERSEDED_SUB] = header.supersededSub();
         target[at + LENGTHS] = ((long) header.supersededBytes() << Integer.SIZE) | header.keyValueBytes();
         target[at + KIND] = header.kind().ordinal();
-        target[at + CREATE_REVISION] = head.createRevision();
-        target[at + VERSION] = head.version();
-        target[at + LEASE] = head.lease();
+        target[at + CREATE_REVISION] = version.createRevision();
+        target[at + VERSION] = version.version();
+        target[at + LEASE] = version.lease();
     }
 }

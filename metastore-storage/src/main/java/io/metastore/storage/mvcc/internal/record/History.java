@@ -88,8 +88,8 @@ public final class History {
     /** A version of {@code key} by its revision; null if compaction or a snapshot restore has removed it. */
     public @Nullable KeyVersion read(Key key, long main, long sub) {
         byte[] stored = engine.get(Bucket.REV, key(main, sub));
-        KeyVersion head = stored == null ? null : decode(key, stored);
-        return head != null && KeyValues.isOf(key, head.buffer(), head.offset()) ? head : null;
+        KeyVersion version = stored == null ? null : decode(key, stored);
+        return version != null && KeyValues.isOf(key, version.buffer(), version.offset()) ? version : null;
     }
 
     /** The stored records at the given revisions, with null for each erased one. */
@@ -100,6 +100,6 @@ public final class History {
     }
 
     private static KeyVersion decode(Key key, byte[] stored) {
-        return HeadRecord.decodeWhole(key, stored, 0, stored.length);
+        return CurrentRecord.decodeWhole(key, stored, 0, stored.length);
     }
 }

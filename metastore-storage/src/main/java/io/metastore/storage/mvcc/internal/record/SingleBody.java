@@ -25,12 +25,12 @@ public final class SingleBody implements ResponseBody {
         this.length = length;
     }
 
-    public static SingleBody of(KeyVersion head) {
-        int length = head.keyValueLength();
+    public static SingleBody of(KeyVersion version) {
+        int length = version.keyValueLength();
         byte[] start = new byte[1 + Varints.size(length)];
         start[0] = KVS;
         Varints.put(start, 1, length);
-        return new SingleBody(start, head.buffer(), head.offset(), length);
+        return new SingleBody(start, version.buffer(), version.offset(), length);
     }
 
     @Override

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param single the newest record of the requested key, for a single-key read
  */
 public record CachedView(
-        ReadTxn txn, long revision, @Nullable KeyVersion single) implements HeadSource {
+        ReadTxn txn, long revision, @Nullable KeyVersion single) implements VersionSource {
     /** Larger range responses are built on the read pool. */
     private static final int MAX_RANGE_BYTES = 256 << 10;
 
@@ -51,12 +51,12 @@ public record CachedView(
     }
 
     @Override
-    public Heads heads(KeyRange range, boolean reverse) {
+    public Versions versions(KeyRange range, boolean reverse) {
         IndexCursor cursor = new IndexCursor(txn, range, reverse, revision, false);
         return () -> {
-            KeyVersion head = cursor.next();
+            KeyVersion version = cursor.next();
             requireUnchanged(cursor);
-            return head;
+            return version;
         };
     }
 
@@ -74,13 +74,13 @@ public record CachedView(
     }
 
     @Override
-    public KeyVersion slim(KeyVersion head) {
-        return head;
+    public KeyVersion slim(KeyVersion version) {
+        return version;
     }
 
     @Override
-    public void fill(List<KeyVersion> heads) {
-        txn.values().fill(heads, false);
+    public void fill(List<KeyVersion> versions) {
+        txn.values().fill(versions, false);
     }
 
     private static void requireUnchanged(IndexCursor cursor) {

@@ -12,7 +12,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The key space at one revision as the open batch sees it: pending changes over the published state. Apply thread. */
-public final class PendingView implements HeadSource {
+public final class PendingView implements VersionSource {
     private final ReadTxn txn;
     private final PendingKeys pending;
     private final long revision;
@@ -31,10 +31,10 @@ public final class PendingView implements HeadSource {
 
     @Override
     public @Nullable KeyVersion metadata(Key key) {
-        PendingKeys.Version version = pending.newest(key);
-        for (; version != null; version = version.older()) {
-            if (version.head().modRevision() <= revision) {
-                return version.head().isTombstone() ? null : version.head();
+        PendingKeys.Entry entry = pending.newest(key);
+        for (; entry != null; entry = entry.older()) {
+            if (entry.version().modRevision() <= revision) {
+                return entry.version().isTombstone() ? null : entry.version();
             }
         }
         // Prefer the cached record with its value, which saves the transaction an engine lookup.
@@ -44,14 +44,14 @@ public final class PendingView implements HeadSource {
     }
 
     @Override
-    public Heads heads(KeyRange range, boolean reverse) {
-        Map<Key, PendingKeys.Version> overlay = reverse ? pending.in(range).descendingMap() : pending.in(range);
-        return new Merge(stored().heads(range, reverse), overlay.values().iterator(), reverse);
+    public Versions versions(KeyRange range, boolean reverse) {
+        Map<Key, PendingKeys.Entry> overlay = reverse ? pending.in(range).descendingMap() : pending.in(range);
+        return new Merge(stored().versions(range, reverse), overlay.values().iterator(), reverse);
     }
 
-    /** Like {@link #heads}, for a caller that changes each key before it requests the next. */
-    public Heads headsToChange(KeyRange range) {
-        List<PendingKeys.Version> overlay = List.copyOf(pending.in(range).values());
+    /** Like {@link #versions}, for a caller that changes each key before it requests the next. */
+    public Versions versionsToChange(KeyRange range) {
+        List<PendingKeys.Entry> overlay = List.copyOf(pending.in(range).values());
         return new Merge(stored().onePass(range), overlay.iterator(), false);
     }
 
@@ -69,7 +69,7 @@ public final class PendingView implements HeadSource {
             return scanCount(range);
         }
         long count = new PublishedView(txn, published).count(range);
-        for (Map.Entry<Key, PendingKeys.Version> entry : pending.in(range).entrySet()) {
+        for (Map.Entry<Key, PendingKeys.Entry> entry : pending.in(range).entrySet()) {
             int before = entry.getValue().wasAlive() ? 1 : 0;
             int after = metadata(entry.getKey()) == null ? 0 : 1;
             count += after - before;
@@ -79,21 +79,21 @@ public final class PendingView implements HeadSource {
 
     /** Keeps the value of a pending version, which is not in the history yet. */
     @Override
-    public KeyVersion slim(KeyVersion head) {
-        return head.modRevision() <= txn.revision() || pending.newest(head.key()) == null
-                ? head.slim(txn.history())
-                : head;
+    public KeyVersion slim(KeyVersion version) {
+        return version.modRevision() <= txn.revision() || pending.newest(version.key()) == null
+                ? version.slim(txn.history())
+                : version;
     }
 
     @Override
-    public void fill(List<KeyVersion> heads) {
-        txn.values().fill(heads, true);
+    public void fill(List<KeyVersion> versions) {
+        txn.values().fill(versions, true);
     }
 
     private long scanCount(KeyRange range) {
         long count = 0;
-        Heads heads = heads(range, false);
-        while (heads.next() != null) {
+        Versions versions = versions(range, false);
+        while (versions.next() != null) {
             count++;
         }
         return count;
@@ -104,14 +104,14 @@ public final class PendingView implements HeadSource {
     }
 
     /** Merges published and pending keys in order. For a key in both, {@link #metadata} decides. */
-    private final class Merge implements Heads {
-        private final Heads base;
-        private final Iterator<PendingKeys.Version> overlay;
+    private final class Merge implements Versions {
+        private final Versions base;
+        private final Iterator<PendingKeys.Entry> overlay;
         private final Comparator<KeyVersion> order;
         private @Nullable KeyVersion published;
         private @Nullable KeyVersion changed;
 
-        Merge(Heads base, Iterator<PendingKeys.Version> overlay, boolean reverse) {
+        Merge(Versions base, Iterator<PendingKeys.Entry> overlay, boolean reverse) {
             this.base = base;
             this.overlay = overlay;
             this.order = reverse ? IndexPage.BY_KEY.reversed() : IndexPage.BY_KEY;
@@ -127,18 +127,18 @@ public final class PendingView implements HeadSource {
                     published = base.next();
                 }
                 stepOverlay();
-                KeyVersion head = metadata(key);
-                if (head != null) {
-                    return head;
+                KeyVersion version = metadata(key);
+                if (version != null) {
+                    return version;
                 }
             }
-            KeyVersion head = published;
+            KeyVersion version = published;
             published = base.next();
-            return head;
+            return version;
         }
 
         private void stepOverlay() {
-            changed = overlay.hasNext() ? overlay.next().head() : null;
+            changed = overlay.hasNext() ? overlay.next().version() : null;
         }
     }
 }

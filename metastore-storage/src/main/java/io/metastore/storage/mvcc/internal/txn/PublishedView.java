@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * newer ones are resolved through the {@link VersionIndex}. The view takes no engine snapshot, so the caller must check
  * afterwards that no compaction has passed the revision.
  */
-public final class PublishedView implements HeadSource {
+public final class PublishedView implements VersionSource {
     /** Visiting a key costs about as much as loading this many bytes. */
     private static final int KEY_BYTES = 512;
 
@@ -38,13 +38,13 @@ public final class PublishedView implements HeadSource {
     }
 
     @Override
-    public @Nullable KeyVersion head(Key key) {
+    public @Nullable KeyVersion withValue(Key key) {
         if (revision < txn.revision()) {
-            return HeadSource.super.head(key);
+            return VersionSource.super.withValue(key);
         }
-        KeyVersion head = resolve(txn.keys().newest(key));
-        txn.charge(head == null ? 0 : head.keyValueLength());
-        return head == null ? null : head.full();
+        KeyVersion version = resolve(txn.keys().newest(key));
+        txn.charge(version == null ? 0 : version.keyValueLength());
+        return version == null ? null : version.full();
     }
 
     private @Nullable KeyVersion resolve(@Nullable KeyVersion newest) {
@@ -52,28 +52,28 @@ public final class PublishedView implements HeadSource {
     }
 
     @Override
-    public Heads heads(KeyRange range, boolean reverse) {
+    public Versions versions(KeyRange range, boolean reverse) {
         return resolveAll(new IndexCursor(txn, range, reverse, revision, true));
     }
 
-    /** Like {@link #heads} in key order, for a stream that reads about {@code keys} values once. */
-    public Heads stream(KeyRange range, long keys) {
+    /** Like {@link #versions} in key order, for a stream that reads about {@code keys} values once. */
+    public Versions stream(KeyRange range, long keys) {
         return resolveAll(new IndexCursor(txn, range, false, revision, true).streaming(keys));
     }
 
-    /** Like {@link #heads} in key order, for keys that will not be read again. */
-    Heads onePass(KeyRange range) {
+    /** Like {@link #versions} in key order, for keys that will not be read again. */
+    Versions onePass(KeyRange range) {
         return resolveAll(new IndexCursor(txn, range, false, revision, true).onePass());
     }
 
-    private Heads resolveAll(IndexCursor cursor) {
+    private Versions resolveAll(IndexCursor cursor) {
         return () -> {
             for (KeyVersion newest = cursor.next(); newest != null; newest = cursor.next()) {
-                txn.checkSettled();
+                txn.abortIfRestorePending();
                 txn.charge(KEY_BYTES);
-                KeyVersion head = resolve(newest);
-                if (head != null) {
-                    return head;
+                KeyVersion version = resolve(newest);
+                if (version != null) {
+                    return version;
                 }
             }
             return null;
@@ -89,22 +89,22 @@ public final class PublishedView implements HeadSource {
     }
 
     @Override
-    public KeyVersion slim(KeyVersion head) {
-        return head.slim(txn.history());
+    public KeyVersion slim(KeyVersion version) {
+        return version.slim(txn.history());
     }
 
     @Override
-    public void fill(List<KeyVersion> heads) {
-        txn.checkSettled();
-        heads.forEach(head -> txn.charge(head.keyValueLength()));
-        txn.values().fill(heads, true);
+    public void fill(List<KeyVersion> versions) {
+        txn.abortIfRestorePending();
+        versions.forEach(version -> txn.charge(version.keyValueLength()));
+        txn.values().fill(versions, true);
     }
 
     private long scanCount(KeyRange range) {
         long count = 0;
         IndexCursor cursor = new IndexCursor(txn, range, false, revision, true);
         while (cursor.nextPage()) {
-            txn.checkSettled();
+            txn.abortIfRestorePending();
             txn.charge((long) KEY_BYTES * cursor.page().size());
             if (cursor.pageChanged()) {
                 for (KeyVersion newest : cursor.page()) {

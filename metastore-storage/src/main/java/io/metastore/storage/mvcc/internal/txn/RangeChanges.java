@@ -6,7 +6,7 @@ import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.mvcc.internal.cache.ClockCache;
 import io.metastore.storage.mvcc.internal.index.KeyIndex;
-import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.HistoryCursor;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
@@ -92,16 +92,16 @@ public final class RangeChanges {
             }
             main = revision.main();
             byte[] stored = txn.values().read(revision);
-            KeyVersion head = HeadRecord.decodeWhole(null, stored, 0, stored.length);
+            KeyVersion version = CurrentRecord.decodeWhole(null, stored, 0, stored.length);
             found.add(new Change(
                     revision,
-                    head.isTombstone(),
-                    head.key(),
-                    head.keyValue(),
-                    head.record().superseded()));
+                    version.isTombstone(),
+                    version.key(),
+                    version.keyValue(),
+                    version.record().superseded()));
             bytes += RangeReader.ENTRY_BYTES
-                    + head.keyValueLength()
-                    + head.record().supersededBytes();
+                    + version.keyValueLength()
+                    + version.record().supersededBytes();
         }
         return plan.to() + 1;
     }
@@ -135,7 +135,7 @@ public final class RangeChanges {
         for (KeyVersion newest = cursor.next(); newest != null; newest = cursor.next()) {
             RecordHeader change = newest.record();
             while (true) {
-                txn.checkSettled();
+                txn.abortIfRestorePending();
                 if (++cost > maxCost || revisions.size() > maxFound) {
                     return null;
                 }

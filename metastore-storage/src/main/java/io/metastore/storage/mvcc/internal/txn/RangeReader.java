@@ -37,7 +37,7 @@ public final class RangeReader {
     private static final int BATCH_ENTRIES = 1024;
 
     private final RangeQuery query;
-    private final HeadSource source;
+    private final VersionSource source;
     private final long maxBytes;
     private long bytes;
     private LongConsumer onGrowth = held -> {};
@@ -48,7 +48,7 @@ public final class RangeReader {
      * @param bytes memory already held by earlier reads of the same request
      * @param maxBytes memory that the request may hold
      */
-    public RangeReader(RangeQuery query, HeadSource source, long bytes, long maxBytes) {
+    public RangeReader(RangeQuery query, VersionSource source, long bytes, long maxBytes) {
         this.bytes = bytes;
         this.maxBytes = maxBytes;
         this.query = query;
@@ -84,12 +84,12 @@ public final class RangeReader {
     }
 
     /** Reads one chunk of a stream. It ends after {@code maxKeys} entries or with the one that reaches the byte limit. */
-    public RangePage readPage(HeadSource.Heads heads, int maxKeys) {
+    public RangePage readPage(VersionSource.Versions versions, int maxKeys) {
         List<KeyVersion> found = new ArrayList<>();
-        KeyVersion head = heads.next();
-        for (; head != null && found.size() < maxKeys && (found.isEmpty() || bytes < maxBytes); head = heads.next()) {
-            found.add(needsValues() ? head : source.slim(head));
-            bytes += responseBytes(head);
+        KeyVersion version = versions.next();
+        for (; version != null && found.size() < maxKeys && (found.isEmpty() || bytes < maxBytes); version = versions.next()) {
+            found.add(needsValues() ? version : source.slim(version));
+            bytes += responseBytes(version);
         }
         if (query.target() == SortTarget.VALUE) {
             source.fill(found);
@@ -99,36 +99,36 @@ public final class RangeReader {
         }
         BodyBuilder body = new BodyBuilder();
         append(body, found);
-        return new RangePage(body.build(), found.size(), head == null ? null : head.key());
+        return new RangePage(body.build(), found.size(), version == null ? null : version.key());
     }
 
     private RangeResult readOne(long storeRevision) {
         Key key = query.range().start();
-        KeyVersion head = query.keysOnly() || query.isFiltered() ? source.metadata(key) : source.head(key);
-        if (head == null) {
+        KeyVersion version = query.keysOnly() || query.isFiltered() ? source.metadata(key) : source.withValue(key);
+        if (version == null) {
             return new RangeResult(storeRevision, ResponseBody.EMPTY, 0, 0, false);
         }
-        if (!passesFilter(head)) {
+        if (!passesFilter(version)) {
             return new RangeResult(
                     storeRevision, new BodyBuilder(0).varint(COUNT, 1).build(), 0, 1, false);
         }
-        if (query.keysOnly() || !head.isFull()) {
-            return result(storeRevision, Arrays.asList(head), 1, false);
+        if (query.keysOnly() || !version.isFull()) {
+            return result(storeRevision, Arrays.asList(version), 1, false);
         }
-        hold(ENTRY_BYTES + head.keyValueLength());
-        return new RangeResult(storeRevision, SingleBody.of(head), 1, 1, false);
+        hold(ENTRY_BYTES + version.keyValueLength());
+        return new RangeResult(storeRevision, SingleBody.of(version), 1, 1, false);
     }
 
     private RangeResult readInKeyOrder(long storeRevision) {
-        HeadSource.Heads heads = source.heads(query.range(), query.order() == SortOrder.DESCEND);
+        VersionSource.Versions versions = source.versions(query.range(), query.order() == SortOrder.DESCEND);
         BodyBuilder body = new BodyBuilder();
         List<KeyVersion> batch = new ArrayList<>();
         int found = 0;
         long seen = 0;
         boolean more = false;
-        for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
+        for (KeyVersion version = versions.next(); version != null; version = versions.next()) {
             seen++;
-            if (!passesFilter(head)) {
+            if (!passesFilter(version)) {
                 continue;
             }
             if (query.limit() > 0 && found == query.limit()) {
@@ -136,9 +136,9 @@ public final class RangeReader {
                 break;
             }
             found++;
-            hold(responseBytes(head));
+            hold(responseBytes(version));
             batch.add(
-                    query.keysOnly() && head.keyValueLength() > IndexPage.MAX_INLINE_BYTES ? source.slim(head) : head);
+                    query.keysOnly() && version.keyValueLength() > IndexPage.MAX_INLINE_BYTES ? source.slim(version) : version);
             if (batch.size() == BATCH_ENTRIES) {
                 append(body, batch);
                 batch.clear();
@@ -153,15 +153,15 @@ public final class RangeReader {
     private RangeResult readSorted(long storeRevision) {
         long heldBefore = bytes;
         Candidates candidates = new Candidates();
-        HeadSource.Heads heads = query.target() == SortTarget.VALUE ? source.withValues(candidates) : candidates;
+        VersionSource.Versions versions = query.target() == SortTarget.VALUE ? source.withValues(candidates) : candidates;
         Comparator<KeyVersion> order = order();
         List<KeyVersion> found = new ArrayList<>();
         KeyVersion worstKept = null;
-        for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
-            if (worstKept != null && order.compare(head, worstKept) >= 0) {
+        for (KeyVersion version = versions.next(); version != null; version = versions.next()) {
+            if (worstKept != null && order.compare(version, worstKept) >= 0) {
                 continue;
             }
-            KeyVersion kept = keepsValueWhileSorting(head) ? head : source.slim(head);
+            KeyVersion kept = keepsValueWhileSorting(version) ? version : source.slim(version);
             found.add(kept);
             hold(heldBytes(kept));
             if (query.limit() > 0 && (found.size() - SPARE_ENTRIES) / 2 > query.limit()) {
@@ -176,8 +176,8 @@ public final class RangeReader {
     }
 
     /** The versions that take part in a sort, in key order. */
-    private final class Candidates implements HeadSource.Heads {
-        private final HeadSource.Heads heads = source.heads(query.range(), false);
+    private final class Candidates implements VersionSource.Versions {
+        private final VersionSource.Versions versions = source.versions(query.range(), false);
         private final boolean limitsFirst = query.limit() > 0 && query.isKeyOrdered() && !query.isFiltered();
         private long seen;
         private long passed;
@@ -188,20 +188,20 @@ public final class RangeReader {
 
         @Override
         public @Nullable KeyVersion next() {
-            for (KeyVersion head = isCutOff() ? null : heads.next(); head != null; head = heads.next()) {
+            for (KeyVersion version = isCutOff() ? null : versions.next(); version != null; version = versions.next()) {
                 seen++;
-                if (passesFilter(head)) {
+                if (passesFilter(version)) {
                     passed++;
-                    return head;
+                    return version;
                 }
             }
             return null;
         }
     }
 
-    private boolean keepsValueWhileSorting(KeyVersion head) {
+    private boolean keepsValueWhileSorting(KeyVersion version) {
         return query.target() == SortTarget.VALUE
-                || (!query.keysOnly() && (query.limit() <= 0 || head.keyValueLength() <= IndexPage.MAX_INLINE_BYTES));
+                || (!query.keysOnly() && (query.limit() <= 0 || version.keyValueLength() <= IndexPage.MAX_INLINE_BYTES));
     }
 
     private void sortAndLimit(List<KeyVersion> found, Comparator<KeyVersion> order) {
@@ -211,16 +211,16 @@ public final class RangeReader {
         }
     }
 
-    private int responseBytes(KeyVersion head) {
-        return ENTRY_BYTES + (needsValues() ? head.keyValueLength() : head.key().length());
+    private int responseBytes(KeyVersion version) {
+        return ENTRY_BYTES + (needsValues() ? version.keyValueLength() : version.key().length());
     }
 
     private boolean needsValues() {
         return !query.keysOnly() || query.target() == SortTarget.VALUE;
     }
 
-    private static int heldBytes(KeyVersion head) {
-        return ENTRY_BYTES + (head.isFull() ? head.keyValueLength() : 0);
+    private static int heldBytes(KeyVersion version) {
+        return ENTRY_BYTES + (version.isFull() ? version.keyValueLength() : 0);
     }
 
     private void hold(int more) {
@@ -231,9 +231,9 @@ public final class RangeReader {
         onGrowth.accept(bytes);
     }
 
-    private boolean passesFilter(KeyVersion head) {
-        return isWithin(head.modRevision(), query.minModRevision(), query.maxModRevision())
-                && isWithin(head.createRevision(), query.minCreateRevision(), query.maxCreateRevision());
+    private boolean passesFilter(KeyVersion version) {
+        return isWithin(version.modRevision(), query.minModRevision(), query.maxModRevision())
+                && isWithin(version.createRevision(), query.minCreateRevision(), query.maxCreateRevision());
     }
 
     private static boolean isWithin(long revision, long min, long max) {
@@ -253,24 +253,24 @@ public final class RangeReader {
         return query.order() == SortOrder.DESCEND ? ascending.reversed() : ascending;
     }
 
-    private RangeResult result(long storeRevision, List<KeyVersion> heads, long count, boolean more) {
+    private RangeResult result(long storeRevision, List<KeyVersion> versions, long count, boolean more) {
         BodyBuilder body = new BodyBuilder();
-        heads.forEach(head -> hold(responseBytes(head)));
-        append(body, heads);
+        versions.forEach(version -> hold(responseBytes(version)));
+        append(body, versions);
         body.bool(MORE, more).varint(COUNT, count);
-        return new RangeResult(storeRevision, body.build(), heads.size(), count, more);
+        return new RangeResult(storeRevision, body.build(), versions.size(), count, more);
     }
 
     /** As in etcd, a keys-only entry has no value, and has its lease only in a sort by value. */
-    private void append(BodyBuilder body, List<KeyVersion> heads) {
+    private void append(BodyBuilder body, List<KeyVersion> versions) {
         if (!query.keysOnly()) {
-            source.fill(heads);
+            source.fill(versions);
         }
-        for (KeyVersion head : heads) {
+        for (KeyVersion version : versions) {
             if (query.keysOnly()) {
-                body.message(KVS, head.keyValueWithoutValue(query.target() == SortTarget.VALUE));
+                body.message(KVS, version.keyValueWithoutValue(query.target() == SortTarget.VALUE));
             } else {
-                body.message(KVS, head.buffer(), head.offset(), head.keyValueLength());
+                body.message(KVS, version.buffer(), version.offset(), version.keyValueLength());
             }
         }
     }

@@ -16,10 +16,10 @@ public record ReadCaches(
         KeyIndex index, VersionIndex versions, ValueLoader values, ClockCache<KeyRange, ChangePlan> plans) {
 
     /** Together they use at most {@code maxBytes}. */
-    static ReadCaches empty(CurrentKeys keys, History history, long maxBytes, Runnable checkSettled) {
+    static ReadCaches empty(CurrentKeys keys, History history, long maxBytes, Runnable abortIfRestorePending) {
         long sixteenth = maxBytes / 16;
         return new ReadCaches(
-                new KeyIndex(keys, history, 5 * sixteenth, checkSettled),
+                new KeyIndex(keys, history, 5 * sixteenth, abortIfRestorePending),
                 new VersionIndex(history, 3 * sixteenth),
                 new ValueLoader(history, keys, 7 * sixteenth),
                 new ClockCache<>(sixteenth));

@@ -121,8 +121,8 @@ public final class ReadTxn {
     }
 
     /** Aborts a long read that a pending restore would have to wait for. */
-    public void checkSettled() {
-        state.checkSettled();
+    public void abortIfRestorePending() {
+        state.abortIfRestorePending();
     }
 
     /** Sets a listener for the cost of the reads, in bytes. It may abort them by throwing. */

@@ -7,7 +7,7 @@ import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.internal.FormatRecord;
 import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
-import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.Meta;
@@ -95,7 +95,7 @@ final class Staging {
         try (Cursor cursor = engine.reverseCursor(Bucket.REV, from, to)) {
             while (cursor.next()) {
                 byte[] stored = cursor.value();
-                KeyVersion staged = HeadRecord.decodeWhole(null, stored, 0, stored.length);
+                KeyVersion staged = CurrentRecord.decodeWhole(null, stored, 0, stored.length);
                 RecordHeader record = staged.record();
                 KeyVersion before = record.supersedes()
                         ? history.read(staged.key(), record.supersededMain(), record.supersededSub())

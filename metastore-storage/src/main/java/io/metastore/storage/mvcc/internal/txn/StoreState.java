@@ -120,7 +120,7 @@ public final class StoreState {
 
     /** Apply thread: writes one chunk of a large batch without publishing it. */
     public void stage(TrackedBatch chunk, PendingKeys pending, List<LiveDelta> deltas) {
-        stage(chunk, pending.heads(), () -> counts.stage(deltas));
+        stage(chunk, pending.versions(), () -> counts.stage(deltas));
     }
 
     /** Like {@link #stage} for the ascending tombstones of one revision. */
@@ -128,14 +128,14 @@ public final class StoreState {
         stage(chunk, tombstones, () -> counts.stageTombstones(tombstones));
     }
 
-    private void stage(TrackedBatch chunk, List<KeyVersion> heads, Runnable count) {
+    private void stage(TrackedBatch chunk, List<KeyVersion> versions, Runnable count) {
         writeLock.lock();
         try {
             rows.pin();
             staging.prepare(chunk, currentRevision);
             engine.write(chunk.target());
-            keys.staged(heads);
-            readCaches.index().apply(heads);
+            keys.staged(versions);
+            readCaches.index().apply(versions);
             count.run();
         } finally {
             writeLock.unlock();
@@ -177,9 +177,9 @@ public final class StoreState {
     }
 
     private void updateCaches(PendingKeys written) {
-        List<KeyVersion> heads = written.heads();
-        heads.forEach(keys::written);
-        readCaches.index().apply(heads);
+        List<KeyVersion> versions = written.versions();
+        versions.forEach(keys::written);
+        readCaches.index().apply(versions);
     }
 
     /** Sets the allocated size to the size in use. */
@@ -235,7 +235,7 @@ public final class StoreState {
     }
 
     /** Aborts a long read that a pending restore would have to wait for. */
-    public void checkSettled() {
+    public void abortIfRestorePending() {
         if (isRestoring(epoch.get())) {
             throw new IllegalStateException("a snapshot restore is in progress");
         }
@@ -265,7 +265,7 @@ public final class StoreState {
 
     private void load() {
         staging.rollBack();
-        readCaches = ReadCaches.empty(keys, history, config.cacheBytes(), this::checkSettled);
+        readCaches = ReadCaches.empty(keys, history, config.cacheBytes(), this::abortIfRestorePending);
         loadRevisions();
         counts = new KeyCounts(engine, keys, history, currentRevision);
         size.load(engine, history);

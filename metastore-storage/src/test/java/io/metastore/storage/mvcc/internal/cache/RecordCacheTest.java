@@ -40,7 +40,7 @@ class RecordCacheTest {
     void readerCannotCacheAStaleVersion() {
         Key key = Key.of("a");
         int stamp = cache.stamp(key);
-        cache.written(head("a", 3));
+        cache.written(version("a", 3));
         cache.erased(key);
         cache.clear();
         cache.offer(key, stored("a", 2), stamp);
@@ -54,10 +54,10 @@ class RecordCacheTest {
     void cachesWrittenVersionsWithTheirValues() {
         Key key = Key.of("a");
         for (int length : new int[] {1, 100, 99, 3, 0}) {
-            KeyVersion head = head("a", 3 + length, "v".repeat(length));
-            cache.written(head);
-            assertThat(cache.get(key).value()).isEqualTo(head.value());
-            assertThat(cache.get(key).record()).isEqualTo(head.record());
+            KeyVersion version = version("a", 3 + length, "v".repeat(length));
+            cache.written(version);
+            assertThat(cache.get(key).value()).isEqualTo(version.value());
+            assertThat(cache.get(key).record()).isEqualTo(version.record());
             assertThat(cache.size()).isOne();
         }
     }
@@ -76,21 +76,21 @@ class RecordCacheTest {
         assertThat(numbers.lease()).isEqualTo(Long.MIN_VALUE);
         assertThat(numbers.isFull()).isFalse();
 
-        cache.offer(key, stored(head("a", 5, LARGE)), cache.stamp(key));
+        cache.offer(key, stored(version("a", 5, LARGE)), cache.stamp(key));
         assertThat(cache.get(key).modRevision()).isEqualTo(5);
-        cache.written(head("a", 6, LARGE));
+        cache.written(version("a", 6, LARGE));
         assertThat(cache.get(key).modRevision())
                 .as("read before it was written")
                 .isEqualTo(6);
-        cache.written(head("a", 7, LARGE));
-        cache.written(head("a", 8, LARGE));
+        cache.written(version("a", 7, LARGE));
+        cache.written(version("a", 8, LARGE));
         assertThat(cache.get(key)).as("written again, and not read between").isNull();
         assertThat(cache.numbers(key).modRevision()).isEqualTo(8);
     }
 
     @Test
     void forgetsAnErasedTombstoneAndNothingElse() {
-        cache.written(head("a", 2));
+        cache.written(version("a", 2));
         cache.erased(Key.of("a"));
         assertThat(cache.get(Key.of("a"))).isNotNull();
 
@@ -130,7 +130,7 @@ class RecordCacheTest {
     void zeroCapacityCachesNothing() {
         try (RecordCache none = new RecordCache(0, SPILL_BYTES, directory, history)) {
             none.offer(Key.of("b"), stored("b", 2), none.stamp(Key.of("b")));
-            none.written(head("b", 3, "value"));
+            none.written(version("b", 3, "value"));
             none.erased(Key.of("b"));
             assertThat(none.get(Key.of("b"))).isNull();
             assertThat(none.numbers(Key.of("b"))).isNull();
@@ -143,9 +143,9 @@ class RecordCacheTest {
         try (RecordCache spilling = new RecordCache(64 << 10, SPILL_BYTES, directory, history)) {
             assertThat(directory).isEmptyDirectory();
             for (int i = 0; i < 4000; i++) {
-                spilling.written(head("key" + i, i + 2, "value " + i));
+                spilling.written(version("key" + i, i + 2, "value " + i));
             }
-            spilling.written(head("large", 5000, LARGE));
+            spilling.written(version("large", 5000, LARGE));
             for (int i = 0; i < 4000; i++) {
                 Key key = Key.of("key" + i);
                 KeyVersion found = spilling.get(key);
@@ -168,15 +168,15 @@ class RecordCacheTest {
     void overwrittenSpillRecordsAreMisses() {
         try (RecordCache spilling = new RecordCache(64 << 10, SPILL_BYTES, directory, history)) {
             for (int i = 0; i < 60_000; i++) {
-                spilling.written(head("key" + i, i + 2, "value " + i));
+                spilling.written(version("key" + i, i + 2, "value " + i));
             }
             assertThat(spilling.get(Key.of("key0"))).isNull();
             int found = 0;
             for (int i = 0; i < 60_000; i++) {
-                KeyVersion head = spilling.get(Key.of("key" + i));
-                if (head != null) {
+                KeyVersion version = spilling.get(Key.of("key" + i));
+                if (version != null) {
                     found++;
-                    assertThat(head.modRevision()).isEqualTo(i + 2);
+                    assertThat(version.modRevision()).isEqualTo(i + 2);
                 }
             }
             assertThat(found).isBetween((int) SPILL_BYTES / 160, (int) SPILL_BYTES / 48);
@@ -187,12 +187,12 @@ class RecordCacheTest {
     void keepsWorkingAfterSpillFileCloses() {
         RecordCache spilling = new RecordCache(64 << 10, SPILL_BYTES, directory, history);
         for (int i = 0; i < 4000; i++) {
-            spilling.written(head("key" + i, i + 2));
+            spilling.written(version("key" + i, i + 2));
         }
         spilling.close();
         assertThat(spilling.get(Key.of("key0"))).isNull();
         for (int i = 0; i < 4000; i++) {
-            spilling.written(head("key" + i, i + 5000));
+            spilling.written(version("key" + i, i + 5000));
             assertThat(spilling.get(Key.of("key" + i)).modRevision()).isEqualTo(i + 5000);
         }
         assertThat(spilling.spilled()).isZero();
@@ -221,11 +221,11 @@ class RecordCacheTest {
                         hits++;
                         assertThat(found.modRevision()).as("seed %d", seed).isEqualTo(newest.get(text));
                     } else if (newest.containsKey(text) && random.nextBoolean()) {
-                        small.offer(key, stored(head(text, newest.get(text), "of " + number)), small.stamp(key));
+                        small.offer(key, stored(version(text, newest.get(text), "of " + number)), small.stamp(key));
                     }
                     if (random.nextInt(3) > 0) {
                         String value = number % 50 == 0 ? LARGE : "v".repeat(number % 7 * 9);
-                        small.written(head(text, revision, value));
+                        small.written(version(text, revision, value));
                         newest.put(text, revision);
                     }
                 }
@@ -261,7 +261,7 @@ class RecordCacheTest {
                     int stamp = shared.stamp(key);
                     long stored = engine.get(number);
                     if (stored > 0) {
-                        shared.offer(key, stored(head("key" + number, stored, "of " + stored)), stamp);
+                        shared.offer(key, stored(version("key" + number, stored, "of " + stored)), stamp);
                     }
                 }
                 return null;
@@ -271,7 +271,7 @@ class RecordCacheTest {
             for (long revision = 2; revision < 300_000; revision++) {
                 int number = random.nextInt(1, keys);
                 engine.set(number, revision);
-                shared.written(head("key" + number, revision, "of " + revision));
+                shared.written(version("key" + number, revision, "of " + revision));
                 published.set(number, revision);
             }
             published.set(0, -1);
@@ -286,29 +286,29 @@ class RecordCacheTest {
 
     @Test
     void doesNotCacheLongKeys() {
-        cache.written(head("x".repeat(KeyedBytes.MAX_KEY_BYTES), 2));
-        cache.written(head("y".repeat(KeyedBytes.MAX_KEY_BYTES + 1), 3));
+        cache.written(version("x".repeat(KeyedBytes.MAX_KEY_BYTES), 2));
+        cache.written(version("y".repeat(KeyedBytes.MAX_KEY_BYTES + 1), 3));
         assertThat(cache.size()).isEqualTo(1);
     }
 
     private static byte[] stored(String text, long revision) {
-        return stored(head(text, revision, "value"));
+        return stored(version(text, revision, "value"));
     }
 
     /** Encodes the version as {@code kv} stores it. */
-    private static byte[] stored(KeyVersion head) {
+    private static byte[] stored(KeyVersion version) {
         byte[] header = new byte[RecordHeader.MAX_HEADER_BYTES];
-        int headerLength = head.record().encodeHeader(header);
-        byte[] stored = Arrays.copyOf(header, headerLength + head.keyValueLength());
-        System.arraycopy(head.keyValue(), 0, stored, headerLength, head.keyValueLength());
+        int headerLength = version.record().encodeHeader(header);
+        byte[] stored = Arrays.copyOf(header, headerLength + version.keyValueLength());
+        System.arraycopy(version.keyValue(), 0, stored, headerLength, version.keyValueLength());
         return stored;
     }
 
-    private static KeyVersion head(String text, long revision) {
-        return head(text, revision, "value");
+    private static KeyVersion version(String text, long revision) {
+        return version(text, revision, "value");
     }
 
-    private static KeyVersion head(String text, long revision, String value) {
+    private static KeyVersion version(String text, long revision, String value) {
         Key key = Key.of(text);
         byte[] keyValue = KeyValues.encode(key, 1, revision, 1, ByteString.copyFromUtf8(value), 0);
         return KeyVersion.parse(
@@ -319,7 +319,7 @@ class RecordCacheTest {
     void indexOfSpilledRecordsIsBoundedAndKeepsNewRecords() {
         try (RecordCache spilling = new RecordCache(64 << 10, 64 << 20, directory, history)) {
             for (int i = 0; i < 100_000; i++) {
-                spilling.written(head("key" + i, i + 2, "v"));
+                spilling.written(version("key" + i, i + 2, "v"));
             }
             assertThat(spilling.spilled()).isBetween(40_000, 44_000);
             assertThat(IntStream.range(96_000, 97_000)

@@ -50,17 +50,17 @@ class KeyValuesTest {
         byte[] shifted = new byte[encoded.length + 7];
         System.arraycopy(encoded, 0, shifted, 3, encoded.length);
         RecordHeader entry = new RecordHeader(9, 0, RecordHeader.Kind.UPDATE, 0, 0, 0, encoded.length);
-        KeyVersion head = KeyVersion.parse(Key.of(key), entry, shifted, 3);
+        KeyVersion parsed = KeyVersion.parse(Key.of(key), entry, shifted, 3);
 
-        assertThat(head.createRevision()).isEqualTo(create);
-        assertThat(head.version()).isEqualTo(version);
-        assertThat(head.lease()).isEqualTo(lease);
-        assertThat(head.value().toByteArray()).isEqualTo(value);
-        assertThat(head.keyValue()).isEqualTo(encoded);
-        assertThat(head.compareValue(ByteString.copyFrom(value))).isZero();
-        assertThat(head.keyValueWithoutValue(true))
+        assertThat(parsed.createRevision()).isEqualTo(create);
+        assertThat(parsed.version()).isEqualTo(version);
+        assertThat(parsed.lease()).isEqualTo(lease);
+        assertThat(parsed.value().toByteArray()).isEqualTo(value);
+        assertThat(parsed.keyValue()).isEqualTo(encoded);
+        assertThat(parsed.compareValue(ByteString.copyFrom(value))).isZero();
+        assertThat(parsed.keyValueWithoutValue(true))
                 .isEqualTo(KeyValues.encode(Key.of(key), create, 9, version, ByteString.EMPTY, lease));
-        assertThat(head.keyValueWithoutValue(false))
+        assertThat(parsed.keyValueWithoutValue(false))
                 .isEqualTo(KeyValues.encode(Key.of(key), create, 9, version, ByteString.EMPTY, 0));
     }
 

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Metadata format: flags (with one extra bit), main, sub and the superseded record as in {@link
  * RecordHeader}; then KeyValue length, create revision, version and lease, all as varints.
  */
-public final class HeadRecord {
+public final class CurrentRecord {
     public static final int MAX_NUMBERS_BYTES = RecordHeader.MAX_HEADER_BYTES + 4 * Varints.MAX_BYTES;
     private static final int NUMBERS_ONLY = 8;
 
-    private HeadRecord() {}
+    private CurrentRecord() {}
 
     public static boolean isNumbersOnly(byte[] payload, int at) {
         return isNumbersOnly(payload[at]);
@@ -27,13 +27,13 @@ public final class HeadRecord {
     /**
      * Encodes the metadata and returns its length.
      */
-    public static int encodeNumbers(KeyVersion head, byte[] target) {
-        int at = head.record().encodeHeader(target);
+    public static int encodeNumbers(KeyVersion version, byte[] target) {
+        int at = version.record().encodeHeader(target);
         target[0] |= NUMBERS_ONLY;
-        at = Varints.put(target, at, head.keyValueLength());
-        at = Varints.put(target, at, head.createRevision());
-        at = Varints.put(target, at, head.version());
-        return Varints.put(target, at, head.lease());
+        at = Varints.put(target, at, version.keyValueLength());
+        at = Varints.put(target, at, version.createRevision());
+        at = Varints.put(target, at, version.version());
+        return Varints.put(target, at, version.lease());
     }
 
     /**

@@ -11,36 +11,36 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The live versions of keys at one revision. Versions may come without their values; {@link #fill} loads those. */
-public interface HeadSource {
+public interface VersionSource {
     /** The live version of a key, or null. */
     @Nullable
     KeyVersion metadata(Key key);
 
     /** Like {@link #metadata}, with the value loaded. */
-    default @Nullable KeyVersion head(Key key) {
-        KeyVersion head = metadata(key);
-        if (head == null || head.isFull()) {
-            return head;
+    default @Nullable KeyVersion withValue(Key key) {
+        KeyVersion version = metadata(key);
+        if (version == null || version.isFull()) {
+            return version;
         }
-        List<KeyVersion> one = Arrays.asList(head);
+        List<KeyVersion> one = Arrays.asList(version);
         fill(one);
         return one.get(0);
     }
 
     /** The live versions in a range, in ascending or descending key order. */
-    Heads heads(KeyRange range, boolean reverse);
+    Versions versions(KeyRange range, boolean reverse);
 
     long count(KeyRange range);
 
     /** Drops the value of a version if it can be loaded again. */
-    KeyVersion slim(KeyVersion head);
+    KeyVersion slim(KeyVersion version);
 
     /** Replaces each version in the list by the same version with its value. */
-    void fill(List<KeyVersion> heads);
+    void fill(List<KeyVersion> versions);
 
     /** Loads values ahead of the iteration. Batches double in size, so stopping early wastes at most half the reads. */
-    default Heads withValues(Heads heads) {
-        return new Heads() {
+    default Versions withValues(Versions versions) {
+        return new Versions() {
             private final List<KeyVersion> batch = new ArrayList<>();
             private int position;
 
@@ -52,12 +52,12 @@ public interface HeadSource {
                     position = 0;
                     long bytes = 0;
                     while (batch.size() < keys && bytes < ValueLoader.BATCH_BYTES) {
-                        KeyVersion head = heads.next();
-                        if (head == null) {
+                        KeyVersion version = versions.next();
+                        if (version == null) {
                             break;
                         }
-                        batch.add(head);
-                        bytes += head.keyValueLength();
+                        batch.add(version);
+                        bytes += version.keyValueLength();
                     }
                     fill(batch);
                 }
@@ -67,15 +67,15 @@ public interface HeadSource {
     }
 
     /** An iterator over versions. */
-    interface Heads {
+    interface Versions {
         /** The next version; null at and after the end. */
         @Nullable
         KeyVersion next();
 
         /** Stops at the first version that fails the test. */
         default boolean allMatch(Predicate<KeyVersion> test) {
-            for (KeyVersion head = next(); head != null; head = next()) {
-                if (!test.test(head)) {
+            for (KeyVersion version = next(); version != null; version = next()) {
+                if (!test.test(version)) {
                     return false;
                 }
             }

@@ -15,15 +15,14 @@ import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.SnapshotResponse;
 import io.metastore.internal.remote.CallException.Stage;
+import io.metastore.storage.internal.AtomicFile;
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -72,25 +71,19 @@ public final class SnapshotDownload {
         }
         Path directory = requireNonNull(file.toAbsolutePath().getParent());
         Path partial = Files.createTempFile(directory, file.getFileName() + ".", PARTIAL_SUFFIX);
-        try {
+        try (AtomicFile out = new AtomicFile(file, partial)) {
             BlockingCall.invokeLong(invoker, (route, channel) -> {
-                try (FileChannel out =
-                        FileChannel.open(partial, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
-                    new SnapshotDownload(route, maxSilence, onChunk).fetch(channel, Channels.newOutputStream(out));
-                    out.force(true);
-                } catch (ClosedByInterruptException stopped) {
-                    throw new InterruptedException(stopped.toString());
-                }
+                OutputStream content = Channels.newOutputStream(out.channel().truncate(0));
+                new SnapshotDownload(route, maxSilence, onChunk).fetch(channel, content);
                 return partial;
             });
-            Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(partial);
+            out.rename();
+        } catch (ClosedByInterruptException stopped) {
+            throw new InterruptedException(stopped.toString());
         }
-        // Windows cannot open a directory.
-        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix") && Files.isReadable(directory)) {
-            try (FileChannel entries = FileChannel.open(directory)) {
-                entries.force(true);
+        if (Files.isReadable(directory)) {
+            try {
+                Fsync.force(directory);
             } catch (IOException failure) {
                 throw new IOException(file + " is complete, but may not survive a power failure: " + failure, failure);
             }

@@ -1,18 +1,16 @@
 package io.metastore.server.cluster;
 
 import io.metastore.api.peer.MembersResponse;
-import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.storage.cluster.Member;
+import io.metastore.storage.internal.AtomicFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
@@ -93,10 +91,10 @@ final class PeerUrlFile {
         ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES + body.length)
                 .putInt(checksum(ByteBuffer.wrap(body)))
                 .put(body);
-        Path draft = Files.write(file.resolveSibling(file.getFileName() + ".tmp"), bytes.array());
-        DataDirectory.force(draft);
-        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        DataDirectory.force(Objects.requireNonNull(file.getParent()));
+        try (AtomicFile out = new AtomicFile(file)) {
+            out.writeAll(bytes.array());
+            out.commit();
+        }
     }
 
     private static int checksum(ByteBuffer bytes) {

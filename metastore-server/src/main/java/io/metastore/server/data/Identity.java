@@ -3,14 +3,12 @@ package io.metastore.server.data;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.internal.AtomicFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 import java.util.Properties;
 import java.util.zip.CRC32C;
@@ -95,19 +93,12 @@ public record Identity(long clusterId, long memberId) {
                 memberId,
                 checksum());
         Path file = directory.identityFile();
-        Path draft = file.resolveSibling("identity.tmp");
         try {
             EtcdGuard.install(directory.root());
-            try (FileChannel out = FileChannel.open(
-                    draft, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-                ByteBuffer bytes = UTF_8.encode(text);
-                while (bytes.hasRemaining()) {
-                    out.write(bytes);
-                }
-                out.force(true);
+            try (AtomicFile out = new AtomicFile(file)) {
+                out.writeAll(text.getBytes(UTF_8));
+                out.commit();
             }
-            Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            DataDirectory.force(directory.root());
         } catch (IOException failure) {
             throw new StartException("cannot write identity file %s: %s".formatted(file, failure), failure);
         }

@@ -68,7 +68,7 @@ record LocalLocation(Path path) implements Location {
 
     @Override
     public Upload create(long expectedBytes) throws IOException {
-        return new AtomicFile(path);
+        return new LocalUpload(path);
     }
 
     @Override
@@ -79,7 +79,7 @@ record LocalLocation(Path path) implements Location {
     @Override
     public void deleteIncomplete() throws IOException {
         for (Location file : list().files()) {
-            if (file.name().endsWith(AtomicFile.TEMPORARY)) {
+            if (file.name().endsWith(LocalUpload.TEMPORARY)) {
                 file.delete();
             }
         }

@@ -102,7 +102,7 @@ public enum Failpoint {
     // Members
     RAFT_MEMBERS_TO_BE_CHANGED(
             ADDS_MEMBER, before("io.metastore.server.cluster.MembershipKeeper", "tick", "changeMembers")),
-    IDENTITY_TO_BE_RENAMED(JOINS, before("io.metastore.server.data.Identity", "write", "move")),
+    IDENTITY_TO_BE_RENAMED(JOINS, before("io.metastore.server.data.Identity", "write", "commit")),
 
     // Maintenance
     BACKUP_PARTLY_SENT(SENDS_BACKUP, exit("io.metastore.server.grpc.admin.SnapshotStream", "sendPart")),

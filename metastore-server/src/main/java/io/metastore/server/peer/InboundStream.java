@@ -67,8 +67,8 @@ final class InboundStream {
         }
         try {
             target.call(caller, method, body, reply);
-        } catch (RuntimeException ours) {
-            LOG.error("peer request failed from={} method={}", caller, method, ours);
+        } catch (RuntimeException failure) {
+            LOG.error("peer request failed from={} method={}", caller, method, failure);
             reject(Status.INTERNAL);
         }
     }

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * itself or that {@code --initial-cluster} has. Thread-safe.
  */
 final class PeerAddresses {
-    private final Map<Long, List<URI>> learned = new ConcurrentHashMap<>();
+    private final Map<Long, List<URI>> hints = new ConcurrentHashMap<>();
     private final Map<Long, List<URI>> announced = new ConcurrentHashMap<>();
     private volatile Map<Long, List<URI>> listed = Map.of();
 
@@ -24,8 +24,8 @@ final class PeerAddresses {
     }
 
     /** Sets provisional URLs, from the peer itself or the initial cluster flags. */
-    void heard(long member, List<URI> urls) {
-        learned.put(member, List.copyOf(urls));
+    void addHint(long member, List<URI> urls) {
+        hints.put(member, List.copyOf(urls));
     }
 
     /** Sets the URLs from a peer's latest accepted handshake. They reach a peer that moved without a member update. */
@@ -35,14 +35,14 @@ final class PeerAddresses {
 
     void forget(long member) {
         announced.remove(member);
-        learned.remove(member);
+        hints.remove(member);
     }
 
     /** Returns the URLs to try in order, committed ones first. An announced URL cannot downgrade TLS to plaintext. */
     List<URI> of(long member) {
         List<URI> committed = listed.get(member);
         if (committed == null) {
-            return learned.getOrDefault(member, List.of());
+            return hints.getOrDefault(member, List.of());
         }
         boolean needsTls = committed.stream().allMatch(PeerAddresses::isTls);
         Stream<URI> fallbacks =

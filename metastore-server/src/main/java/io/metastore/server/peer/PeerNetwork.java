@@ -134,7 +134,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
 
     /** Sets the URLs of a member that is not in the committed list yet. */
     public void suggest(long member, List<URI> urls) {
-        addresses.heard(member, urls);
+        addresses.addHint(member, urls);
         connectNow(member);
     }
 

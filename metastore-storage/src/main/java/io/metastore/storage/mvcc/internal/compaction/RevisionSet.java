@@ -8,8 +8,7 @@ import java.util.Map;
 final class RevisionSet {
     private static final int BITMAP_BYTES = 96;
 
-    /** Most transactions have fewer changes. Lower sub-revisions use bitmaps over main revisions; higher
-     * ones use bitmaps over sub-revisions. */
+    /** A sub-revision below this shares a bitmap across 64 revisions. Higher ones share one within their revision. */
     private static final int FEW_CHANGES = 8;
 
     private final Map<Revision, Long> bitmaps = new HashMap<>();

@@ -28,9 +28,12 @@ final class RaftRetryFilter extends TurboFilter {
             "received invalid RequestVoteResponse");
     /** A failed RPC is routine only if the peer is disconnected or still starting, or its replicator was stopped. */
     private static final List<String> ROUTINE_STATUSES = List.of(
-            "Check connection[", "no connection to member", "Raft has not started",
-"not there yet", // the same status from an older release
-"Peer id not found", "state=Destroyed");
+            "Check connection[",
+            "no connection to member",
+            "Raft has not started",
+            "not there yet", // the same status from an older release
+            "Peer id not found",
+            "state=Destroyed");
 
     @Override
     public FilterReply decide(

@@ -16,10 +16,11 @@ class WatchStructureTest {
     static final String WATCH = "io.metastore.storage.watch";
 
     @ArchTest
-    static final ArchRule classesAreFreeOfCycles =
-            slices().assignedFrom(new TopLevelClasses()).should().beFreeOfCycles()
-                    // The released factory method WatchHistory.of creates its implementation.
-                    .ignoreDependency(WATCH + ".WatchHistory", WATCH + ".StoreHistory");
+    static final ArchRule classesAreFreeOfCycles = slices().assignedFrom(new TopLevelClasses())
+            .should()
+            .beFreeOfCycles()
+            // The released factory method WatchHistory.of creates its implementation.
+            .ignoreDependency(WATCH + ".WatchHistory", WATCH + ".StoreHistory");
 
     @ArchTest
     static final ArchRule oneClassChangesWatcherStates = onlyWatcherStatesCalls("setState");
@@ -28,8 +29,14 @@ class WatchStructureTest {
     static final ArchRule oneClassMovesCursors = onlyWatcherStatesCalls("setNext");
 
     private static ArchRule onlyWatcherStatesCalls(String method) {
-        return methods().that().areDeclaredIn(WATCH + ".Watcher").and().haveName(method)
-                .should().onlyBeCalled().byClassesThat(JavaClass.Predicates.simpleName("WatcherStates"));
+        return methods()
+                .that()
+                .areDeclaredIn(WATCH + ".Watcher")
+                .and()
+                .haveName(method)
+                .should()
+                .onlyBeCalled()
+                .byClassesThat(JavaClass.Predicates.simpleName("WatcherStates"));
     }
 
     private static final class TopLevelClasses implements SliceAssignment {

@@ -10,12 +10,12 @@ import io.metastore.storage.mvcc.internal.count.BlockCopy;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.txn.CachedView;
 import io.metastore.storage.mvcc.internal.txn.ChangeReader;
-import io.metastore.storage.mvcc.internal.txn.VersionSource;
 import io.metastore.storage.mvcc.internal.txn.PublishedView;
 import io.metastore.storage.mvcc.internal.txn.RangeChanges;
 import io.metastore.storage.mvcc.internal.txn.RangeReader;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import io.metastore.storage.mvcc.internal.txn.StoreState;
+import io.metastore.storage.mvcc.internal.txn.VersionSource;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,7 +129,8 @@ public final class MvccStore implements AutoCloseable {
         KeyRange rest = new KeyRange(from, query.range().end());
         return ReadTxn.run(state, txn -> {
             PublishedView view = PublishedView.at(txn, query.revision());
-            VersionSource.Versions versions = query.keysOnly() ? view.versions(rest, false) : view.stream(rest, maxKeys + 1L);
+            VersionSource.Versions versions =
+                    query.keysOnly() ? view.versions(rest, false) : view.stream(rest, maxKeys + 1L);
             return new RangeReader(query, view, 0, maxBytes).readPage(versions, maxKeys);
         });
     }

@@ -216,7 +216,10 @@ final class CatchUp {
 
     /** Each event loop gets its own blocks. The encoded events in them are shared. */
     private void deliver(
-            EventLoopWatches loop, Map<GroupKey, List<Watcher>> watchers, Map<GroupKey, List<WatchEvent>> found, long next) {
+            EventLoopWatches loop,
+            Map<GroupKey, List<Watcher>> watchers,
+            Map<GroupKey, List<WatchEvent>> found,
+            long next) {
         List<Delivery> deliveries = new ArrayList<>();
         long bytes = 0;
         for (Map.Entry<GroupKey, List<Watcher>> entry : watchers.entrySet()) {

@@ -58,7 +58,14 @@ final class EventLoopWatches implements Runnable {
      * @param catchUp requests history for a watcher
      * @param onDelivered receives the oldest revision of each flush
      */
-    EventLoopWatches(Executor executor, WatchHistory history, WatchConfig config, WatchCounters counters, Consumer<Runnable> guard, BiConsumer<Watcher, EventLoopWatches> catchUp, LongConsumer onDelivered) {
+    EventLoopWatches(
+            Executor executor,
+            WatchHistory history,
+            WatchConfig config,
+            WatchCounters counters,
+            Consumer<Runnable> guard,
+            BiConsumer<Watcher, EventLoopWatches> catchUp,
+            LongConsumer onDelivered) {
         this.executor = executor;
         this.history = history;
         this.config = config;

@@ -92,21 +92,20 @@ final class LargeRevisionReader {
     private @Nullable Runnable readPage(Read read) {
         WatchFilter filter = read.watcher.filter();
         try {
-            read.position =
-                    history.changesBetween(read.position, read.end, 1, pageBytes, (change, previousBytes) -> {
-                        if (filter.includes(change)) {
-                            byte[] event = EventCodec.encode(
-                                    change, filter.prevKv() ? history.keyValueBefore(change) : null);
-                            read.events.add(event);
-                            read.bytes += EVENT_BYTES + event.length;
-                        }
-                    });
+            read.position = history.changesBetween(read.position, read.end, 1, pageBytes, (change, previousBytes) -> {
+                if (filter.includes(change)) {
+                    byte[] event = EventCodec.encode(change, filter.prevKv() ? history.keyValueBefore(change) : null);
+                    read.events.add(event);
+                    read.bytes += EVENT_BYTES + event.length;
+                }
+            });
         } catch (CompactedException compacted) {
             return () -> read.recipient.fail(WatchReply.compacted(read.watcher.id(), compacted.compactRevision()));
         }
         boolean fragments = read.watcher.wantsFragments();
         if (!fragments && read.bytes > maxResponseBytes()) {
-            return () -> read.recipient.fail(WatchReply.tooLarge(read.watcher.id(), read.end.main(), maxResponseBytes()));
+            return () ->
+                    read.recipient.fail(WatchReply.tooLarge(read.watcher.id(), read.end.main(), maxResponseBytes()));
         }
         if (read.position.equals(read.end) || (fragments && read.bytes >= pageBytes / 2)) {
             EventBlock block = EventBlock.ofRevision(read.end.main(), read.events);

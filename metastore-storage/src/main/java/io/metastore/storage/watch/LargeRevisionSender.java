@@ -40,8 +40,7 @@ final class LargeRevisionSender implements LargeRevisionReader.Recipient {
         this.watcher = watcher;
         this.position = start;
         this.end = end;
-        this.nextResponseBytes =
-                watcher.wantsFragments() ? Math.min(bytes, 3L * reader.pageBytes() / 2) : bytes;
+        this.nextResponseBytes = watcher.wantsFragments() ? Math.min(bytes, 3L * reader.pageBytes() / 2) : bytes;
     }
 
     Watcher watcher() {

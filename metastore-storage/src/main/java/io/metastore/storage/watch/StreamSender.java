@@ -65,7 +65,8 @@ final class StreamSender implements Watcher.Stream {
 
     @Override
     public void queueLargeRevision(Watcher watcher, Revision start, Revision end, long bytes) {
-        queuedLargeRevisions.add(new LargeRevisionSender(reader, loop, subscriber, this::touch, watcher, start, end, bytes));
+        queuedLargeRevisions.add(
+                new LargeRevisionSender(reader, loop, subscriber, this::touch, watcher, start, end, bytes));
         queueResponse(LARGE_REVISION);
     }
 

@@ -147,7 +147,8 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
             if (before != null) {
                 return new LoopUse(before.loop(), before.streams() + 1);
             }
-            EventLoopWatches loop = new EventLoopWatches(executor, history, config, counters, this::guard, catchUp::request, this::delivered);
+            EventLoopWatches loop = new EventLoopWatches(
+                    executor, history, config, counters, this::guard, catchUp::request, this::delivered);
             loops.add(loop);
             loop.states().readStartRevision();
             return new LoopUse(loop, 1);

@@ -87,7 +87,9 @@ public final class RangeReader {
     public RangePage readPage(VersionSource.Versions versions, int maxKeys) {
         List<KeyVersion> found = new ArrayList<>();
         KeyVersion version = versions.next();
-        for (; version != null && found.size() < maxKeys && (found.isEmpty() || bytes < maxBytes); version = versions.next()) {
+        for (;
+                version != null && found.size() < maxKeys && (found.isEmpty() || bytes < maxBytes);
+                version = versions.next()) {
             found.add(needsValues() ? version : source.slim(version));
             bytes += responseBytes(version);
         }
@@ -138,7 +140,9 @@ public final class RangeReader {
             found++;
             hold(responseBytes(version));
             batch.add(
-                    query.keysOnly() && version.keyValueLength() > IndexPage.MAX_INLINE_BYTES ? source.slim(version) : version);
+                    query.keysOnly() && version.keyValueLength() > IndexPage.MAX_INLINE_BYTES
+                            ? source.slim(version)
+                            : version);
             if (batch.size() == BATCH_ENTRIES) {
                 append(body, batch);
                 batch.clear();
@@ -153,7 +157,8 @@ public final class RangeReader {
     private RangeResult readSorted(long storeRevision) {
         long heldBefore = bytes;
         Candidates candidates = new Candidates();
-        VersionSource.Versions versions = query.target() == SortTarget.VALUE ? source.withValues(candidates) : candidates;
+        VersionSource.Versions versions =
+                query.target() == SortTarget.VALUE ? source.withValues(candidates) : candidates;
         Comparator<KeyVersion> order = order();
         List<KeyVersion> found = new ArrayList<>();
         KeyVersion worstKept = null;
@@ -201,7 +206,8 @@ public final class RangeReader {
 
     private boolean keepsValueWhileSorting(KeyVersion version) {
         return query.target() == SortTarget.VALUE
-                || (!query.keysOnly() && (query.limit() <= 0 || version.keyValueLength() <= IndexPage.MAX_INLINE_BYTES));
+                || (!query.keysOnly()
+                        && (query.limit() <= 0 || version.keyValueLength() <= IndexPage.MAX_INLINE_BYTES));
     }
 
     private void sortAndLimit(List<KeyVersion> found, Comparator<KeyVersion> order) {
@@ -212,7 +218,8 @@ public final class RangeReader {
     }
 
     private int responseBytes(KeyVersion version) {
-        return ENTRY_BYTES + (needsValues() ? version.keyValueLength() : version.key().length());
+        return ENTRY_BYTES
+                + (needsValues() ? version.keyValueLength() : version.key().length());
     }
 
     private boolean needsValues() {

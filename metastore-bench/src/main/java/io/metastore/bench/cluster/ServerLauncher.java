@@ -22,7 +22,8 @@ public final class ServerLauncher implements AutoCloseable {
     private static final int LEADER_PAUSE_MILLIS = 100;
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
 
-    private final LaunchOptions options;
+    private final long quotaBytes;
+    private final int connections;
     private final List<ServerProgram> programs;
     private final Path dir;
     private final ClientEventLoop client = new ClientEventLoop();
@@ -34,11 +35,13 @@ public final class ServerLauncher implements AutoCloseable {
     private final Thread hook = new Thread(this::clear, "clear-up");
     private int started;
 
-    public ServerLauncher(LaunchOptions options, List<ServerProgram> programs) throws IOException {
-        this.options = options;
+    /** The quota applies to each server, and the connection count to {@link #loads}. */
+    public ServerLauncher(Path workDir, long quotaBytes, int connections, List<ServerProgram> programs) throws IOException {
+        this.quotaBytes = quotaBytes;
+        this.connections = connections;
         this.programs = List.copyOf(programs);
-        Files.createDirectories(options.workDir());
-        dir = Files.createTempDirectory(options.workDir().toAbsolutePath(), "compare-");
+        Files.createDirectories(workDir);
+        dir = Files.createTempDirectory(workDir.toAbsolutePath(), "compare-");
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
@@ -102,7 +105,7 @@ public final class ServerLauncher implements AutoCloseable {
         synchronized (running) {
             checkOpen();
             try {
-                server = new ServerProcess(program, serverDir, config, options.quotaBytes());
+                server = new ServerProcess(program, serverDir, config, quotaBytes);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -125,7 +128,7 @@ public final class ServerLauncher implements AutoCloseable {
     }
 
     public Loads loads(ServerProcess server, KeySpace keys, int valueBytes) {
-        return loads(server, options.connections(), keys, valueBytes);
+        return loads(server, connections, keys, valueBytes);
     }
 
     public Loads loads(ServerProcess server, int connections, KeySpace keys, int valueBytes) {
@@ -141,7 +144,7 @@ public final class ServerLauncher implements AutoCloseable {
         LoadTarget target = new LoadTarget(
                 client,
                 addressed.stream().map(ServerProcess::endpoint).toList(),
-                options.connections(),
+                connections,
                 cluster.members().stream().map(ServerProcess::pid).toList(),
                 addressed.get(0).access());
         return new Loads(target, keys, valueBytes);

@@ -56,12 +56,12 @@ public final class CompareCommand implements Callable<Integer> {
                     options.baseline == null
                             ? ServerProgram.of("etcd", options.etcd, List.of(), options.etcdArguments)
                             : ServerProgram.of("baseline", options.baseline, List.of(), options.etcdArguments),
-                    ServerProgram.of("metastore", options.metastore, ServerProgram.BUILT, options.metastoreArguments));
+                    options.servers.metastore());
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         long startNanos = System.nanoTime();
-        try (ServerLauncher launcher = new ServerLauncher(options.launchOptions(), programs)) {
+        try (ServerLauncher launcher = options.launcher( programs)) {
             Map<String, Object> environment = describe(launcher);
             Report report = new Report(environment, programs.get(0).name(), chosen.size());
             report.writeJson(options.json); // Fails before the measurement if the file cannot be written.

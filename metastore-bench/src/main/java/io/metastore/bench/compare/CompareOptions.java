@@ -1,13 +1,17 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.LaunchOptions;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerOptions;
+import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.scenario.Timing;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of {@code compare}. The hidden ones are deprecated, and remain because they were released. */
@@ -20,23 +24,13 @@ final class CompareOptions {
     @Nullable
     Path baseline;
 
-    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
-    @Nullable
-    Path metastore;
+    @Mixin
+    final ServerOptions servers = new ServerOptions();
 
     @Option(
             names = {"--etcd-arg", "--baseline-arg"},
             description = "extra argument for etcd or the baseline; repeatable")
     List<String> etcdArguments = new ArrayList<>();
-
-    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
-    List<String> metastoreArguments = new ArrayList<>();
-
-    @Option(
-            names = "--work-dir",
-            defaultValue = "metastore-bench-work",
-            description = "directory for temporary server data (${DEFAULT-VALUE})")
-    Path workDir = Path.of("");
 
     @Option(names = "--json", defaultValue = "compare.json", description = "JSON result file (${DEFAULT-VALUE})")
     Path json = Path.of("");
@@ -164,8 +158,8 @@ final class CompareOptions {
         return (int) Math.max(1, gigabytes * 1e9 / valueBytes);
     }
 
-    LaunchOptions launchOptions() {
-        return new LaunchOptions(workDir, quotaBytes, connections);
+    ServerLauncher launcher(List<ServerProgram> programs) throws IOException {
+        return new ServerLauncher(servers.workDir, quotaBytes, connections, programs);
     }
 
     Duration window(Timing timing) {

@@ -1,7 +1,7 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.LaunchOptions;
 import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.runner.ServerUnderTest;
 import io.metastore.bench.scenario.WorkloadScenario;
@@ -9,12 +9,12 @@ import io.metastore.bench.workload.WorkloadRun;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -50,20 +50,11 @@ public final class SmokeCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
-    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
-    private @Nullable Path metastore;
-
-    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
-    private List<String> metastoreArguments = new ArrayList<>();
+    @Mixin
+    private final ServerOptions servers = new ServerOptions();
 
     @Option(names = "--etcd", description = "etcd executable; without it, throughput is not checked")
     private @Nullable Path etcd;
-
-    @Option(
-            names = "--work-dir",
-            defaultValue = "metastore-bench-work",
-            description = "directory for temporary server data (${DEFAULT-VALUE})")
-    private Path workDir = Path.of("");
 
     @Option(names = "--report", description = "JUnit XML result file")
     private @Nullable Path report;
@@ -74,7 +65,7 @@ public final class SmokeCommand implements Callable<Integer> {
         ServerProgram program;
         Optional<ServerProgram> etcdProgram;
         try {
-            program = ServerProgram.of("metastore", metastore, ServerProgram.BUILT, metastoreArguments);
+            program = servers.metastore();
             etcdProgram = Optional.ofNullable(etcd)
                     .map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
         } catch (IllegalArgumentException e) {
@@ -82,7 +73,7 @@ public final class SmokeCommand implements Callable<Integer> {
         }
         TestReport outcome = new TestReport("load-test");
         try (ServerLauncher launcher =
-                new ServerLauncher(new LaunchOptions(workDir, QUOTA_BYTES, 1), List.of(program))) {
+                new ServerLauncher(servers.workDir, QUOTA_BYTES, 1, List.of(program))) {
             ServerUnderTest server = ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher);
             for (String workload : WORKLOADS) {
                 String text = run(workload, server, outcome);

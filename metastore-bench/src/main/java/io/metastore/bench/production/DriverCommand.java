@@ -1,6 +1,7 @@
 package io.metastore.bench.production;
 
 import io.metastore.bench.cluster.Environment;
+import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -27,20 +29,11 @@ abstract class DriverCommand implements Callable<Integer> {
     @Option(names = "--etcd", description = "etcd executable (default: from PATH)")
     private @Nullable Path etcd;
 
-    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
-    private @Nullable Path metastore;
-
-    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
-    private List<String> metastoreArguments = new ArrayList<>();
+    @Mixin
+    private final ServerOptions servers = new ServerOptions();
 
     @Option(names = "--port", defaultValue = "23800", description = "first loopback port (${DEFAULT-VALUE})")
     private int port;
-
-    @Option(
-            names = "--work-dir",
-            defaultValue = "metastore-bench-work",
-            description = "directory for temporary server data (${DEFAULT-VALUE})")
-    private Path workDir = Path.of("");
 
     @Option(names = "--driver", description = "a prebuilt Go driver, for a machine without Go")
     private @Nullable Path prebuiltDriver;
@@ -83,7 +76,7 @@ abstract class DriverCommand implements Callable<Integer> {
     }
 
     ServerProgram metastore() {
-        return ServerProgram.of(ProductionTable.METASTORE, metastore, ServerProgram.BUILT, metastoreArguments);
+        return servers.metastore();
     }
 
     GoDriver driver() throws IOException, InterruptedException {
@@ -98,9 +91,9 @@ abstract class DriverCommand implements Callable<Integer> {
 
     /** Creates the work directory, and describes the machine and the programs. */
     List<String> prepare(List<ServerProgram> programs) throws IOException {
-        Files.createDirectories(workDir);
+        Files.createDirectories(servers.workDir);
         List<String> notes = new ArrayList<>();
-        Environment.describeMachine(workDir).forEach((name, value) -> notes.add(name + ": " + value));
+        Environment.describeMachine(servers.workDir).forEach((name, value) -> notes.add(name + ": " + value));
         for (ServerProgram program : programs) {
             String version = program.release().orElse(program.version());
             notes.add((program.name() + ": " + version + " " + String.join(" ", program.extraArguments())).strip());
@@ -109,7 +102,7 @@ abstract class DriverCommand implements Callable<Integer> {
     }
 
     List<String> driverArguments(ServerProgram server, String... flags) {
-        List<String> arguments = new ArrayList<>(List.of("-dir=" + workDir.toAbsolutePath(), "-port=" + port));
+        List<String> arguments = new ArrayList<>(List.of("-dir=" + servers.workDir.toAbsolutePath(), "-port=" + port));
         arguments.addAll(List.of(flags));
         arguments.add(server.binary().toString());
         arguments.addAll(server.extraArguments());

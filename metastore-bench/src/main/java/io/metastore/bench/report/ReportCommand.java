@@ -1,7 +1,6 @@
 package io.metastore.bench.report;
 
 import io.metastore.bench.cluster.Environment;
-import io.metastore.bench.cluster.LaunchOptions;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.scenario.Profile;
@@ -39,7 +38,7 @@ public final class ReportCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         Recording recording;
         Recording earlier;
-        Checkpoint checkpoint = new Checkpoint(options.workDir);
+        Checkpoint checkpoint = new Checkpoint(options.servers.workDir);
         try {
             options.check();
             // Reads the earlier figures first, because this run may overwrite their file.
@@ -79,12 +78,12 @@ public final class ReportCommand implements Callable<Integer> {
                     .ifPresent(etcd -> programs.add(
                             new ServerProgram(Recording.ETCD, etcd, options.etcdArguments).withGcLogging()));
             programs.add(
-                    ServerProgram.of(Recording.OURS, options.metastore, ServerProgram.BUILT, options.metastoreArguments)
+                    options.servers.metastore()
                             .withGcLogging());
         }
         Profile profile = options.profile();
         try (ServerLauncher launcher =
-                new ServerLauncher(new LaunchOptions(options.workDir, QUOTA_BYTES, 4), programs)) {
+                new ServerLauncher(options.servers.workDir, QUOTA_BYTES, 4, programs)) {
             Map<String, Object> environment = new LinkedHashMap<>(Environment.describe(launcher));
             for (ServerProgram program : programs) {
                 if (program.name().equals(Recording.OURS)) {

@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.scenario.Profile;
 import java.nio.file.Files;
@@ -10,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of {@code report}. */
@@ -37,15 +39,11 @@ final class ReportOptions {
     @Option(names = "--no-etcd", description = "measure MetaStore alone")
     boolean noEtcd;
 
-    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
-    @Nullable
-    Path metastore;
+    @Mixin
+    final ServerOptions servers = new ServerOptions();
 
     @Option(names = "--etcd-arg", description = "extra argument for etcd; repeatable")
     List<String> etcdArguments = new ArrayList<>();
-
-    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
-    List<String> metastoreArguments = new ArrayList<>();
 
     @Option(
             names = "--endpoint",
@@ -68,12 +66,6 @@ final class ReportOptions {
     boolean resume;
 
     @Option(
-            names = "--work-dir",
-            defaultValue = "metastore-bench-work",
-            description = "directory for temporary server data and unfinished results (${DEFAULT-VALUE})")
-    Path workDir = Path.of("");
-
-    @Option(
             names = "--out",
             defaultValue = "docs/performance-report.md",
             description = "Markdown file; the other files are written next to it (${DEFAULT-VALUE})")
@@ -91,7 +83,7 @@ final class ReportOptions {
         if ((quick ? 1 : 0) + (full ? 1 : 0) + (profile == null ? 0 : 1) > 1) {
             throw new IllegalArgumentException("--quick and --full cannot be combined");
         }
-        if (endpoint != null && (etcd != null || metastore != null)) {
+        if (endpoint != null && (etcd != null || servers.launcher != null)) {
             throw new IllegalArgumentException("--endpoint cannot be combined with --etcd or --metastore");
         }
         if (repeatSeconds != null && (repeatSeconds < 0 || repeatSeconds > 86_400)) {

@@ -1,7 +1,7 @@
 package io.metastore.bench.scale;
 
-import io.metastore.bench.cluster.LaunchOptions;
 import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Json;
@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -62,17 +63,8 @@ public final class ScaleCommand implements Callable<Integer> {
             description = "warm-up before the measurement (${DEFAULT-VALUE})")
     private double warmupSeconds;
 
-    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
-    private @Nullable Path metastore;
-
-    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
-    private List<String> metastoreArguments = new ArrayList<>();
-
-    @Option(
-            names = "--work-dir",
-            defaultValue = "metastore-bench-work",
-            description = "directory for temporary server data (${DEFAULT-VALUE})")
-    private Path workDir = Path.of("");
+    @Mixin
+    private final ServerOptions servers = new ServerOptions();
 
     @Option(names = "--json", description = "JSON result file")
     private @Nullable Path json;
@@ -89,7 +81,7 @@ public final class ScaleCommand implements Callable<Integer> {
             }
             chosen = (curves.isEmpty() ? Curve.labels() : curves)
                     .stream().map(Curve::labelled).toList();
-            program = ServerProgram.of("metastore", metastore, ServerProgram.BUILT, metastoreArguments)
+            program = servers.metastore()
                     .with("--max-leases=0"); // the lease curve exceeds a million leases
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
@@ -99,7 +91,7 @@ public final class ScaleCommand implements Callable<Integer> {
         out.println("| " + String.join(" | ", Point.COLUMNS) + " |");
         out.println("|" + " --- |".repeat(Point.COLUMNS.size()));
         try (ServerLauncher launcher =
-                new ServerLauncher(new LaunchOptions(workDir, QUOTA_BYTES, 4), List.of(program))) {
+                new ServerLauncher(servers.workDir, QUOTA_BYTES, 4, List.of(program))) {
             for (Curve curve : chosen) {
                 long begin = System.nanoTime();
                 Duration last = Duration.ZERO;

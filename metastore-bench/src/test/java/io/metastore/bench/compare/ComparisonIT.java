@@ -58,7 +58,7 @@ class ComparisonIT {
                 "get", "get", Dataset.filled("bench/key/", 1_000, 16), Timing.LONG, 4, (load, plan) -> load.get(plan)
                         .with(Map.of("load", loads.incrementAndGet())));
 
-        try (ServerLauncher launcher = new ServerLauncher(options.launchOptions(), List.of(fake));
+        try (ServerLauncher launcher = options.launcher( List.of(fake));
                 Comparison comparison = new Comparison(launcher, options, sides, 1, numbered.dataset())) {
             List<Alternation> pairs = comparison.measure(numbered).alternations();
 

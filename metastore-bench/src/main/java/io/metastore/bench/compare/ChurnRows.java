@@ -7,10 +7,11 @@ import io.metastore.bench.driver.Pause;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.Loads;
 import io.metastore.bench.load.Values;
-import io.metastore.bench.measure.Spread;
+import io.metastore.bench.measure.Samples;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -42,22 +43,20 @@ final class ChurnRows implements RowGroup {
                 .toList();
         List<Loads> loads =
                 servers.stream().map(server -> loads(launcher, server)).toList();
-        List<List<Double>> mebibytes = List.of(new ArrayList<>(), new ArrayList<>());
+        Samples minute = new Samples();
         long start = System.nanoTime();
         for (int second = 1; second <= options.churnSeconds; second++) {
+            int end = Math.min((second + PERIOD_SECONDS - 1) / PERIOD_SECONDS * PERIOD_SECONDS, options.churnSeconds);
+            String label = "disk use in the minute up to " + end + " s, MiB";
             for (int side = 0; side < 2; side++) {
                 churn(loads.get(side), second, HOT_PUTS_PER_SECOND);
-                mebibytes.get(side).add(servers.get(side).dataBytes() / 1048576.0);
+                ServerProcess server = servers.get(side);
+                minute.add(server.program().name(), Map.of(label, server.dataBytes() / 1048576.0));
             }
             Pause.millis(Math.max(0, second * 1_000L - (System.nanoTime() - start) / 1_000_000));
-            if (second % PERIOD_SECONDS == 0 || second == options.churnSeconds) {
-                report.add(new MeasureRow(
-                        ID,
-                        "disk use in the minute up to " + second + " s, MiB",
-                        Spread.of(mebibytes.get(0)),
-                        Spread.of(mebibytes.get(1)),
-                        null));
-                mebibytes.forEach(List::clear);
+            if (second == end) {
+                report.add(ID, minute, Map.of());
+                minute = new Samples();
             }
         }
     }

@@ -15,9 +15,10 @@ import io.metastore.bench.driver.Pause;
 import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.Loads;
 import io.metastore.bench.measure.CpuSample;
-import io.metastore.bench.runner.Alternation;
+import io.metastore.bench.measure.Sample;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.runner.JitWarmUp;
-import io.metastore.bench.runner.PairedRunner;
+import io.metastore.bench.runner.Rounds;
 import io.metastore.bench.runner.ServerUnderTest;
 import io.metastore.bench.scenario.Dataset;
 import io.metastore.bench.scenario.Scenario;
@@ -25,20 +26,20 @@ import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 
 /**
- * Starts two clusters, loads the same data into both and measures scenarios on them with a {@link PairedRunner}. Each
+ * Starts two clusters, loads the same data into both and measures scenarios on them in {@link Rounds}. Each
  * scenario gives one row of the report.
  */
 final class Comparison implements AutoCloseable {
@@ -49,7 +50,6 @@ final class Comparison implements AutoCloseable {
     private final ServerLauncher launcher;
     private final CompareOptions options;
     private final Map<ServerUnderTest, Side> sides = new LinkedHashMap<>();
-    private final PairedRunner runner;
     private final Set<String> warmKinds = new HashSet<>();
     private final Set<ClientKind> warmClients = EnumSet.noneOf(ClientKind.class);
     private Dataset dataset;
@@ -64,13 +64,17 @@ final class Comparison implements AutoCloseable {
                     ServerUnderTest.leaderOf(cluster, launcher),
                     new Side(setup, cluster, setup.prepare(loads(cluster, false))));
         }
-        this.runner = new PairedRunner(List.copyOf(sides.keySet()), !options.noFreeze);
         load(first);
+    }
+
+    private Rounds<ServerUnderTest> rounds(Duration settle) {
+        return Rounds.ofRunning(List.copyOf(sides.keySet()), !options.noFreeze, settle)
+                .named(server -> side(server).setup.name());
     }
 
     private void load(Dataset next) {
         dataset = next;
-        runner.run(0, Duration.ZERO, server -> {
+        rounds(Duration.ZERO).run(0, server -> {
             Loads loads = loads(server, false);
             try (EtcdClient client = loads.driver().target().connect(ClientKind.OWN)) {
                 next.writer().accept(loads.through(new Driver(loads.driver().target(), client)));
@@ -83,7 +87,7 @@ final class Comparison implements AutoCloseable {
             load(scenario.dataset());
         }
         if (scenario.traits().contains(Scenario.Trait.COMPACT_FIRST)) {
-            runner.run(0, Duration.ZERO, server -> loads(server, false)
+            rounds(Duration.ZERO).run(0, server -> loads(server, false)
                     .withToken(side(server).tokens.root())
                     .ensureCompacted(COMPACT_TIMEOUT));
         }
@@ -117,33 +121,33 @@ final class Comparison implements AutoCloseable {
         Window step = new Window(scenario.inFlight(), Duration.ZERO, timing.isBrief() ? options.window(timing) : limit);
         // MetaStore runs first, so that the server and the client are JIT-compiled at the same time.
         Duration minimum = options.warmupSeconds == null ? Duration.ZERO : limit;
-        runner.run(1, Duration.ZERO, server -> JitWarmUp.run(minimum, limit, () -> run.apply(server, step)));
+        rounds(Duration.ZERO).run(1, server -> JitWarmUp.run(minimum, limit, () -> run.apply(server, step)));
     }
 
     private WindowRow alternate(Scenario scenario, BiFunction<ServerUnderTest, Window, LoadResult> run) {
         Timing timing = scenario.timing();
         Window window = new Window(scenario.inFlight(), options.lead(timing), options.window(timing));
-        List<Alternation> all = new ArrayList<>();
+        Samples all = new Samples();
+        Set<String> details = new LinkedHashSet<>();
         int quiet = 0;
-        while (quiet < options.alternations && all.size() < options.alternations + options.retries(timing)) {
+        while (quiet < options.alternations && all.rounds() < options.alternations + options.retries(timing)) {
             awaitQuiet(options.quietWaitSeconds(timing));
-            List<LoadResult> pair =
-                    runner.measure(all.size(), options.settle(timing), server -> run.apply(server, window));
-            Alternation alternation = new Alternation(pair.get(0), pair.get(1));
-            all.add(alternation);
-            quiet += isQuiet(alternation.foreignShare()) ? 1 : 0;
+            rounds(options.settle(timing)).measure(all, 1, (server, sample) -> {
+                LoadResult result = run.apply(server, window);
+                sample.putAll(result.toMap());
+                details.addAll(result.more().keySet());
+            });
+            quiet += isQuiet(WindowRow.foreignShares(all).get(all.rounds() - 1)) ? 1 : 0;
         }
-        while (all.size() > options.alternations) {
-            all.remove(Collections.max(all, Comparator.comparingDouble(Alternation::foreignShare)));
+        while (all.rounds() > options.alternations) {
+            List<Double> shares = WindowRow.foreignShares(all);
+            all.removeRound(shares.indexOf(Collections.max(shares)));
         }
-        List<String> names =
-                sides.values().stream().map(side -> side.setup.name()).toList();
         // The kernel's CPU accounting is too coarse to judge a brief window by itself.
         boolean disturbed = timing.isBrief() ? 2 * quiet < options.alternations : quiet < options.alternations;
         return new WindowRow(
                 scenario.id(),
-                new WindowRow.Names(names.get(0), names.get(1)),
-                List.of(all),
+                List.of(all), details,
                 disturbed,
                 scenario.throughputGoal(),
                 scenario.p99Goal());
@@ -163,15 +167,15 @@ final class Comparison implements AutoCloseable {
         return Double.isNaN(foreignShare) || foreignShare * 100 <= options.maxForeignPercent;
     }
 
-    /** Runs an action on each side and returns the results in the order of the sides. */
-    <T> List<T> inTurn(int round, Function<Loads, T> action) {
-        return runner.measure(round, options.settle(Timing.LONG), server -> action.apply(loads(server, false)));
+    /** Adds rounds of a measurement that is not a scenario. */
+    void addRounds(Samples samples, int count, BiConsumer<Loads, Sample> action) {
+        rounds(options.settle(Timing.LONG)).measure(samples, count, (server, sample) -> action.accept(loads(server, false), sample));
     }
 
     /** Queries the servers' own counters. Call it last: serving HTTP makes a JVM recompile its network code. */
     List<String> remarks() {
         List<String> remarks = new ArrayList<>();
-        runner.run(0, Duration.ZERO, server -> {
+        rounds(Duration.ZERO).run(0, server -> {
             Side side = side(server);
             side.cluster.members().forEach(member -> side.setup.remark(member).ifPresent(remarks::add));
         });

@@ -3,36 +3,57 @@ package io.metastore.bench.compare;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.Loads;
+import io.metastore.bench.measure.Sample;
+import io.metastore.bench.scenario.Goal;
 import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Supplier;
 
-/**
- * The results of a put load on an otherwise idle server, and during a long-running call.
- *
- * @param meanwhile may contain errors, because a blocked server rejects puts
- */
-record ConcurrentPuts(LoadResult before, LoadResult meanwhile, LoadResult call) {
+/** Measures a put load on an otherwise idle server, and during a long-running call. */
+final class ConcurrentPuts {
+    static final String P99_RATIO = "p99 meanwhile against before";
+    private static final String FAILED = "puts failed meanwhile";
+    static final Map<String, Goal> GOALS = Map.of(P99_RATIO, Goal.atMost(2), FAILED, Goal.atMost(0));
+
     private static final int IN_FLIGHT = 32;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+    private ConcurrentPuts() {}
 
     static LoadResult warmUp(Loads loads, CompareOptions options) {
         return loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
                 .orThrow();
     }
 
-    static ConcurrentPuts measure(Loads loads, CompareOptions options, Supplier<LoadResult> call) {
+    /** The call runs on another thread, and may add its own figures to the sample. */
+    static void measure(Loads loads, CompareOptions options, Sample sample, Runnable call) {
         LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG)))
                 .orThrow();
-        CompletableFuture<LoadResult> callResult = CompletableFuture.supplyAsync(call, ConcurrentPuts::onThread);
+        CompletableFuture<Void> callResult = CompletableFuture.runAsync(call, ConcurrentPuts::onThread);
+        // Errors are counted, because a blocked server rejects puts.
         LoadResult meanwhile = loads.putWhile(() -> !callResult.isDone(), POLL_INTERVAL, IN_FLIGHT);
         try {
-            return new ConcurrentPuts(before, meanwhile, callResult.join().orThrow());
+            callResult.join();
         } catch (CompletionException e) {
             throw new IllegalStateException(String.valueOf(e.getMessage()), e);
         }
+        sample.put("puts/s before", before.perSecond());
+        sample.put("puts/s meanwhile", meanwhile.perSecond());
+        putP99(sample, before, meanwhile);
+        sample.put("longest put before, ms", before.latency().maxMicros() / 1e3);
+        sample.put("longest put meanwhile, ms", meanwhile.latency().maxMicros() / 1e3);
+        sample.put(
+                "longest time without a successful put, ms",
+                meanwhile.more().get(LoadResult.LONGEST_STALL) instanceof Number millis ? millis.doubleValue() : 0);
+        sample.put(FAILED, (double) meanwhile.errors());
+    }
+
+    static void putP99(Sample sample, LoadResult before, LoadResult meanwhile) {
+        sample.put("p99 of puts before, ms", before.latency().p99Micros() / 1e3);
+        sample.put("p99 of puts meanwhile, ms", meanwhile.latency().p99Micros() / 1e3);
+        sample.put(P99_RATIO, meanwhile.latency().p99Micros() / before.latency().p99Micros());
     }
 
     private static void onThread(Runnable task) {
@@ -41,15 +62,4 @@ record ConcurrentPuts(LoadResult before, LoadResult meanwhile, LoadResult call) 
         thread.start();
     }
 
-    double p99MillisBefore() {
-        return before.latency().p99Micros() / 1e3;
-    }
-
-    double p99MillisMeanwhile() {
-        return meanwhile.latency().p99Micros() / 1e3;
-    }
-
-    double p99Ratio() {
-        return p99MillisMeanwhile() / p99MillisBefore();
-    }
 }

@@ -2,7 +2,9 @@ package io.metastore.bench.compare;
 
 import io.metastore.bench.cluster.Pairing;
 import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.load.Loads;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.scenario.Dataset;
 import java.time.Duration;
 import java.util.List;
@@ -25,19 +27,19 @@ final class DefragRows implements RowGroup {
     @Override
     public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
         Dataset dataset = Dataset.filled("bench/key/", options.defragKeys(VALUE_BYTES), VALUE_BYTES);
-        ConcurrentPutsTable table = new ConcurrentPutsTable(ID, report);
+        Samples samples = new Samples();
         try (Comparison comparison =
                 new Comparison(launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, dataset)) {
-            for (int i = 0; i < Math.min(MAX_ALTERNATIONS, options.alternations); i++) {
-                table.add(comparison.inTurn(i, loads -> {
-                    overwrite(loads);
-                    ConcurrentPuts.warmUp(loads, options);
-                    return ConcurrentPuts.measure(loads, options, () -> loads.defragment(TIMEOUT));
-                }));
-            }
+            comparison.addRounds(samples, Math.min(MAX_ALTERNATIONS, options.alternations), (loads, sample) -> {
+                overwrite(loads);
+                ConcurrentPuts.warmUp(loads, options);
+                ConcurrentPuts.measure(loads, options, sample, () -> {
+                    LoadResult call = loads.defragment(TIMEOUT).orThrow();
+                    sample.put("defragmentation, s", call.latency().maxMicros() / 1e6);
+                });
+            });
         }
-        table.add("defragmentation, s", beside -> beside.call().latency().maxMicros() / 1e6, null);
-        table.addPuts();
+        report.add(ID, samples, ConcurrentPuts.GOALS);
     }
 
     /** Creates as much garbage as there is live data. */

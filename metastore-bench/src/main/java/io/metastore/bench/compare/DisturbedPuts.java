@@ -1,63 +1,51 @@
 package io.metastore.bench.compare;
 
 import io.metastore.bench.driver.LoadResult;
-import io.metastore.bench.measure.Spread;
+import io.metastore.bench.measure.Sample;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.scenario.Goal;
-import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /** The duration of a cluster event, and put latency before and during it, over several rounds. */
 final class DisturbedPuts {
-    private final List<Double> seconds = new ArrayList<>();
-    private final List<Double> before = new ArrayList<>();
-    private final List<Double> meanwhile = new ArrayList<>();
-    private final List<Double> ratios = new ArrayList<>();
-    private final Map<String, Long> errors = new TreeMap<>();
-    private long failed;
+    private static final String FAILED = "puts failed meanwhile, in all";
 
-    void add(double durationSeconds, LoadResult putsBefore, LoadResult putsMeanwhile) {
-        double p99Before = putsBefore.latency().p99Micros();
-        double p99Meanwhile = putsMeanwhile.latency().p99Micros();
-        seconds.add(durationSeconds);
-        before.add(p99Before / 1e3);
-        meanwhile.add(p99Meanwhile / 1e3);
-        ratios.add(p99Meanwhile / p99Before);
-        failed += putsMeanwhile.errors();
-        putsMeanwhile.errorTexts().forEach((text, count) -> errors.merge(text, count, Long::sum));
+    private final String durationLabel;
+    private final Samples samples = new Samples();
+    private final Map<String, Long> failed = new LinkedHashMap<>();
+    private final Map<String, Map<String, Long>> errors = new LinkedHashMap<>();
+
+    DisturbedPuts(String durationLabel) {
+        this.durationLabel = durationLabel;
     }
 
-    /** Adds the rows to the report. */
-    static void report(
-            Report report,
-            String id,
-            String durationLabel,
-            @Nullable Goal durationGoal,
-            DisturbedPuts etcd,
-            DisturbedPuts ours) {
-        report.add(row(id, durationLabel, etcd.seconds, ours.seconds, durationGoal));
-        report.add(row(id, "p99 of puts before, ms", etcd.before, ours.before, null));
-        report.add(row(id, "p99 of puts meanwhile, ms", etcd.meanwhile, ours.meanwhile, null));
-        report.add(row(id, "p99 meanwhile against before", etcd.ratios, ours.ratios, Goal.atMost(3)));
-        report.add(new MeasureRow(
-                id,
-                "puts failed meanwhile, in all",
-                Spread.of((double) etcd.failed),
-                Spread.of((double) ours.failed),
-                Goal.atMost(0)));
-        if (etcd.failed + ours.failed > 0) {
-            report.remark(
-                    "%s: p99 excludes failed puts: etcd %s, MetaStore %s".formatted(id, etcd.errors, ours.errors));
+    /** Add the baseline's rounds first. */
+    void add(String server, double seconds, LoadResult before, LoadResult meanwhile) {
+        Sample sample = new Sample(samples.of(server).size());
+        sample.put(durationLabel, seconds);
+        ConcurrentPuts.putP99(sample, before, meanwhile);
+        samples.add(server, sample.figures());
+        failed.merge(server, meanwhile.errors(), Long::sum);
+        Map<String, Long> texts = errors.computeIfAbsent(server, unused -> new TreeMap<>());
+        meanwhile.errorTexts().forEach((text, count) -> texts.merge(text, count, Long::sum));
+    }
+
+    void report(Report report, String id, Goal durationGoal) {
+        report.add(id, samples, Map.of(durationLabel, durationGoal, ConcurrentPuts.P99_RATIO, Goal.atMost(3)));
+        Samples totals = new Samples();
+        failed.forEach((server, count) -> totals.add(server, Map.of(FAILED, count)));
+        report.add(id, totals, Map.of(FAILED, Goal.atMost(0)));
+        if (Collections.max(failed.values()) > 0) {
+            List<Map<String, Long>> sides = List.copyOf(errors.values());
+            report.remark(id + ": p99 excludes failed puts: etcd " + sides.get(0) + ", MetaStore " + sides.get(1));
         }
     }
 
-    double medianSeconds() {
-        return Spread.of(seconds).median();
-    }
-
-    private static MeasureRow row(String id, String label, List<Double> etcd, List<Double> ours, @Nullable Goal goal) {
-        return new MeasureRow(id, label, Spread.of(etcd), Spread.of(ours), goal);
+    double baselineSeconds() {
+        return samples.spread(samples.servers().get(0), durationLabel).median();
     }
 }

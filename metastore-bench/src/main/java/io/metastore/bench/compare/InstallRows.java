@@ -36,21 +36,16 @@ final class InstallRows implements RowGroup {
 
     @Override
     public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
-        DisturbedPuts etcd = measure(launcher, options, launcher.programs().get(0));
-        launcher.stopAll();
-        DisturbedPuts ours = measure(launcher, options, launcher.programs().get(1));
-        DisturbedPuts.report(
-                report,
-                ID,
-                "start of the new member to its ready line, s",
-                Goal.atMost(etcd.medianSeconds()),
-                etcd,
-                ours);
+        DisturbedPuts seen = new DisturbedPuts("start of the new member to its ready line, s");
+        for (ServerProgram program : launcher.programs()) {
+            measure(launcher, options, program, seen);
+            launcher.stopAll();
+        }
+        seen.report(report, ID, Goal.atMost(seen.baselineSeconds()));
     }
 
-    private static DisturbedPuts measure(ServerLauncher launcher, CompareOptions options, ServerProgram program) {
+    private static void measure(ServerLauncher launcher, CompareOptions options, ServerProgram program, DisturbedPuts seen) {
         Cluster cluster = launcher.startCluster(program, 3);
-        DisturbedPuts seen = new DisturbedPuts();
         ServerProcess leader = launcher.leaderOf(cluster);
         Loads loads =
                 launcher.loads(cluster, List.of(leader), new KeySpace("bench/key/", options.scaled(KEYS)), VALUE_BYTES);
@@ -72,12 +67,11 @@ final class InstallRows implements RowGroup {
                     () -> !added.isReady() && added.isAlive() && System.nanoTime() < limit, POLL_INTERVAL, IN_FLIGHT);
             added.awaitReady();
             double seconds = added.untilReady().toNanos() / 1e9;
-            seen.add(seconds, before, meanwhile);
+            seen.add(program.name(), seconds, before, meanwhile);
             ServerLauncher.progress(String.format(Locale.ROOT, "%s added a member in %.1f s", program.name(), seconds));
             loads.driver().admin(CHANGE_TIMEOUT).removeMember(id);
             launcher.stop(added);
             launcher.delete(added.dir());
         }
-        return seen;
     }
 }

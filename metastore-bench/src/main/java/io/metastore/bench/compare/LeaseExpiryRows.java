@@ -37,16 +37,17 @@ final class LeaseExpiryRows implements RowGroup {
 
     @Override
     public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
-        DisturbedPuts etcd = measure(launcher, options, launcher.programs().get(0), report);
-        launcher.stopAll();
-        DisturbedPuts ours = measure(launcher, options, launcher.programs().get(1), report);
-        DisturbedPuts.report(report, ID, "last lease due to all gone, s", Goal.atMost(5), etcd, ours);
+        DisturbedPuts seen = new DisturbedPuts("last lease due to all gone, s");
+        for (ServerProgram program : launcher.programs()) {
+            measure(launcher, options, program, seen, report);
+            launcher.stopAll();
+        }
+        seen.report(report, ID, Goal.atMost(5));
     }
 
-    private static DisturbedPuts measure(
-            ServerLauncher launcher, CompareOptions options, ServerProgram program, Report report) {
+    private static void measure(
+            ServerLauncher launcher, CompareOptions options, ServerProgram program, DisturbedPuts seen, Report report) {
         Cluster cluster = launcher.startCluster(program, 3);
-        DisturbedPuts seen = new DisturbedPuts();
         ServerProcess leader = launcher.leaderOf(cluster);
         Loads loads = launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES);
         loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
@@ -75,7 +76,7 @@ final class LeaseExpiryRows implements RowGroup {
                         "the puts on %s stopped early: %s".formatted(program.name(), meanwhile.errorTexts()));
             }
             double seconds = ((allRevokedNanos[0] == 0 ? System.nanoTime() : allRevokedNanos[0]) - lastDue) / 1e9;
-            seen.add(seconds, before, meanwhile);
+            seen.add(program.name(), seconds, before, meanwhile);
             if (allRevokedNanos[0] == 0) {
                 report.remark(String.format(
                         Locale.ROOT,
@@ -89,6 +90,5 @@ final class LeaseExpiryRows implements RowGroup {
             ServerLauncher.progress(
                     String.format(Locale.ROOT, "%s expired all leases after %.1f s", program.name(), seconds));
         }
-        return seen;
     }
 }

@@ -3,7 +3,7 @@ package io.metastore.bench.compare;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.ProcessUsage;
 import io.metastore.bench.runner.JitWarmUp;
-import io.metastore.bench.runner.PairedRunner;
+import io.metastore.bench.runner.Rounds;
 import io.metastore.bench.runner.ServerUnderTest;
 import io.metastore.bench.scenario.WorkloadScenario;
 import java.io.PrintWriter;
@@ -29,11 +29,11 @@ final class RateCheck {
     private static final int ATTEMPTS = 3;
     private static final Duration WARM_UP_LIMIT = Duration.ofSeconds(4);
 
-    private final PairedRunner runner;
+    private final Rounds<ServerUnderTest> rounds;
     private int round;
 
     RateCheck(ServerUnderTest etcd, ServerUnderTest ours) {
-        this.runner = new PairedRunner(List.of(etcd, ours), true);
+        this.rounds = Rounds.ofRunning(List.of(etcd, ours), true, Duration.ZERO);
     }
 
     /** Adds one test case for each workload. */
@@ -64,9 +64,12 @@ final class RateCheck {
 
     private double ratio(String workload, PrintWriter out) {
         // On a busy machine, a JVM that is still compiling can be several times slower than etcd.
-        runner.run(round, Duration.ZERO, server -> JitWarmUp.run(WARM_UP_LIMIT, () -> measure(workload, server)));
-        List<LoadResult> pair = runner.measure(round++, Duration.ZERO, server -> measure(workload, server));
-        double ratio = pair.get(1).perSecond() / pair.get(0).perSecond();
+        rounds.run(round, server -> JitWarmUp.run(WARM_UP_LIMIT, () -> measure(workload, server)));
+        double[] rates = new double[2];
+        rounds.run(round++, server -> {
+            rates[rounds.servers().indexOf(server)] = measure(workload, server).perSecond();
+        });
+        double ratio = rates[1] / rates[0];
         out.println(String.format(Locale.ROOT, "%s: %.2f of etcd's throughput", workload, ratio));
         out.flush();
         return ratio;

@@ -4,6 +4,9 @@ import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.Json;
 import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Samples;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Goal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Collects the results of a comparison, logs each as it arrives, and renders them as Markdown and JSON. */
+/** Logs the rows of a comparison as they complete, and renders them as Markdown and JSON. */
 final class Report {
     private final Map<String, Object> environment;
     private final String baseline;
@@ -46,13 +49,32 @@ final class Report {
                                 SummaryTables.ratio(row),
                                 row.names().first(),
                                 row.names().second(),
-                                SummaryTables.both(row, LoadResult::perSecond),
-                                SummaryTables.both(row, LoadResult::serverMicrosPerOperation)));
+                                SummaryTables.both(row, LoadResult.PER_SECOND),
+                                SummaryTables.both(row, LoadResult.SERVER_CPU)));
     }
 
     void add(MeasureRow row) {
         measures.add(row);
         progress(row.id(), String.join(" | ", row.cells().subList(1, 4)));
+    }
+
+    /** Adds a line for each figure of the samples, whose first server is the baseline. */
+    void add(String id, Samples samples, Map<String, Goal> goals) {
+        add(id, samples, goals, Map.of());
+    }
+
+    /** A figure that has a label in {@code ratioLabels} is followed by a line with its ratio to the baseline. */
+    void add(String id, Samples samples, Map<String, Goal> goals, Map<String, String> ratioLabels) {
+        String first = samples.servers().get(0);
+        String ours = samples.servers().get(1);
+        for (String name : samples.names()) {
+            add(new MeasureRow(id, name, samples.spread(first, name), samples.spread(ours, name), goals.get(name)));
+            String label = ratioLabels.get(name);
+            if (label != null) {
+                Spread ratio = Spread.of(samples.ratios(ours, first, sample -> sample.number(name)));
+                add(new MeasureRow(id, label, Spread.of(1), ratio, goals.get(label)));
+            }
+        }
     }
 
     void remark(String text) {

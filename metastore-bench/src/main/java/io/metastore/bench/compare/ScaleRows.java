@@ -8,17 +8,20 @@ import io.metastore.bench.driver.Pause;
 import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.Loads;
+import io.metastore.bench.measure.ProcessUsage;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.measure.Spread;
+import io.metastore.bench.runner.StartProbe;
 import io.metastore.bench.scenario.Goal;
 import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Measures throughput, memory and restart time with ten million keys, one server at a time. Throughput is compared with
@@ -48,58 +51,46 @@ final class ScaleRows implements RowGroup {
 
     @Override
     public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
-        Map<String, Spread> etcd =
-                measure(launcher, options, launcher.programs().get(0));
-        Map<String, Spread> ours =
-                measure(launcher, options, launcher.programs().get(1));
+        Samples samples = new Samples();
+        for (ServerProgram program : launcher.programs()) {
+            measure(launcher, options, program, (label, value) -> samples.add(program.name(), Map.of(label, value)));
+        }
         Map<String, Goal> goals = Map.of(
                 PUT_SHARE, Goal.atLeast(0.8),
                 GET_SHARE, Goal.atLeast(0.8),
                 RESIDENT, Goal.atMost(1536),
                 RESTART_READY, Goal.atMost(3),
                 RESTART_GET, Goal.atMost(3));
-        etcd.forEach((label, spread) ->
-                report.add(new MeasureRow(ID, label, spread, ours.getOrDefault(label, Spread.NONE), goals.get(label))));
+        report.add(ID, samples, goals);
     }
 
-    private static Map<String, Spread> measure(ServerLauncher launcher, CompareOptions options, ServerProgram program) {
-        Map<String, Spread> found = new LinkedHashMap<>();
+    private static void measure(ServerLauncher launcher, CompareOptions options, ServerProgram program, BiConsumer<String, Double> found) {
         ServerProcess small = launcher.startFresh(program);
         Rates few = rates(launcher, options, small, FEW_KEYS);
         launcher.stop(small);
 
         ServerProcess large = launcher.startFresh(program);
         Rates many = rates(launcher, options, large, options.scaleKeys);
-        found.put(String.format(Locale.ROOT, "puts/s at %d keys", FEW_KEYS), few.puts);
-        found.put(String.format(Locale.ROOT, "puts/s at %d keys", options.scaleKeys), many.puts);
-        found.put(PUT_SHARE, share(many.puts, few.puts));
-        found.put(String.format(Locale.ROOT, "gets/s at %d keys", FEW_KEYS), few.gets);
-        found.put(String.format(Locale.ROOT, "gets/s at %d keys", options.scaleKeys), many.gets);
-        found.put(GET_SHARE, share(many.gets, few.gets));
-        found.put(RESIDENT, Spread.of(many.residentMebibytes));
+        few.puts.forEach(rate -> found.accept("puts/s at " + FEW_KEYS + " keys", rate));
+        many.puts.forEach(rate -> found.accept("puts/s at " + options.scaleKeys + " keys", rate));
+        found.accept(PUT_SHARE, share(many.puts, few.puts));
+        few.gets.forEach(rate -> found.accept("gets/s at " + FEW_KEYS + " keys", rate));
+        many.gets.forEach(rate -> found.accept("gets/s at " + options.scaleKeys + " keys", rate));
+        found.accept(GET_SHARE, share(many.gets, few.gets));
+        found.accept(RESIDENT, many.residentMebibytes);
         launcher.stop(large);
 
-        List<Double> ready = new ArrayList<>();
-        List<Double> firstGet = new ArrayList<>();
-        List<Double> resident = new ArrayList<>();
         for (int i = 0; i < RESTARTS; i++) {
-            ServerProcess restarted = launcher.restart(large);
-            ready.add(restarted.untilReady().toNanos() / 1e9);
-            LoadResult get = launcher.loads(restarted, new KeySpace("bench/key/", FEW_KEYS), VALUE_BYTES)
-                    .get(new Window(1, Duration.ZERO, Duration.ofMillis(1)))
-                    .orThrow();
-            firstGet.add((System.nanoTime() - restarted.startNanos()) / 1e9);
-            resident.add(get.serverMemory().residentMebibytes());
-            launcher.stop(restarted);
+            StartProbe start = StartProbe.restart(launcher, large, new KeySpace("bench/key/", FEW_KEYS), VALUE_BYTES);
+            found.accept(RESTART_READY, start.readySeconds());
+            found.accept(RESTART_GET, start.firstResponseSeconds());
+            found.accept(RESTART_RESIDENT, ProcessUsage.memory(start.server().pid()).residentMebibytes());
+            launcher.stop(start.server());
         }
-        found.put(RESTART_READY, Spread.of(ready));
-        found.put(RESTART_GET, Spread.of(firstGet));
-        found.put(RESTART_RESIDENT, Spread.of(resident));
         launcher.delete(large.dir());
-        return found;
     }
 
-    private record Rates(Spread puts, Spread gets, double residentMebibytes) {}
+    private record Rates(List<Double> puts, List<Double> gets, double residentMebibytes) {}
 
     private static Rates rates(ServerLauncher launcher, CompareOptions options, ServerProcess server, int keys) {
         Loads loads = launcher.loads(server, new KeySpace("bench/key/", keys), VALUE_BYTES);
@@ -110,22 +101,18 @@ final class ScaleRows implements RowGroup {
         Window warm = new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG));
         Window plan = new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG));
         loads.put(warm).orThrow();
-        Spread puts = repeated(() -> loads.put(plan));
+        List<Double> puts = repeated(() -> loads.put(plan));
         loads.get(warm).orThrow();
-        Spread gets = repeated(() -> loads.get(plan));
+        List<Double> gets = repeated(() -> loads.get(plan));
         double resident = loads.get(plan).orThrow().serverMemory().residentMebibytes();
         return new Rates(puts, gets, resident);
     }
 
-    private static Spread repeated(Supplier<LoadResult> load) {
-        double[] rates = new double[3];
-        for (int i = 0; i < rates.length; i++) {
-            rates[i] = load.get().orThrow().perSecond();
-        }
-        return Spread.of(rates);
+    private static List<Double> repeated(Supplier<LoadResult> load) {
+        return Stream.generate(() -> load.get().orThrow().perSecond()).limit(3).toList();
     }
 
-    private static Spread share(Spread many, Spread few) {
-        return Spread.of(few.median() == 0 ? 0 : many.median() / few.median());
+    private static double share(List<Double> many, List<Double> few) {
+        return Spread.of(many).median() / Spread.of(few).median();
     }
 }

@@ -1,18 +1,18 @@
 package io.metastore.bench.compare;
 
 import io.metastore.bench.cluster.ServerLauncher;
-import io.metastore.bench.cluster.ServerProcess;
-import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.measure.Spread;
+import io.metastore.bench.measure.Samples;
+import io.metastore.bench.runner.Rounds;
+import io.metastore.bench.runner.StartProbe;
 import io.metastore.bench.scenario.Goal;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** Measures the time from starting a new member to its ready line and to its first acknowledged put. */
 final class StartupRows implements RowGroup {
     private static final String ID = "startup";
+    private static final String READY = "fresh member to ready line, s";
 
     @Override
     public List<String> ids() {
@@ -21,26 +21,12 @@ final class StartupRows implements RowGroup {
 
     @Override
     public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
-        List<List<Double>> ready = List.of(new ArrayList<>(), new ArrayList<>());
-        List<List<Double>> firstPut = List.of(new ArrayList<>(), new ArrayList<>());
-        for (int i = 0; i < options.alternations; i++) {
-            for (int c = 0; c < 2; c++) {
-                ServerProcess server = launcher.startFresh(launcher.programs().get(c));
-                launcher.loads(server, new KeySpace("bench/first/", 1), 256)
-                        .fill(1, 1, Duration.ofSeconds(30))
-                        .orThrow();
-                firstPut.get(c).add((System.nanoTime() - server.startNanos()) / 1e9);
-                ready.get(c).add(server.untilReady().toNanos() / 1e9);
-                launcher.stop(server);
-            }
-        }
-        report.add(new MeasureRow(
-                ID,
-                "fresh member to ready line, s",
-                Spread.of(ready.get(0)),
-                Spread.of(ready.get(1)),
-                Goal.atMost(1.5)));
-        report.add(new MeasureRow(
-                ID, "fresh member to first put, s", Spread.of(firstPut.get(0)), Spread.of(firstPut.get(1)), null));
+        Samples samples = Rounds.ofPrograms(launcher.programs()).measure(options.alternations, (program, sample) -> {
+            StartProbe start = StartProbe.fresh(launcher, program);
+            sample.put(READY, start.readySeconds());
+            sample.put("fresh member to first put, s", start.firstResponseSeconds());
+            launcher.stop(start.server());
+        });
+        report.add(ID, samples, Map.of(READY, Goal.atMost(1.5)));
     }
 }

@@ -10,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The compact Markdown tables of the default comparison. All take rows that are sorted worst first. */
@@ -39,11 +38,11 @@ final class SummaryTables {
                 .map(row -> List.of(
                         row.id(),
                         ratio(row),
-                        Numbers.text(row.first(LoadResult::perSecond)),
-                        Numbers.text(row.second(LoadResult::perSecond)),
-                        Numbers.text(row.first(LoadResult::serverMicrosPerOperation)),
-                        Numbers.text(row.second(LoadResult::serverMicrosPerOperation)),
-                        Numbers.text(row.second(LoadResult::clientMicrosPerOperation))))
+                        Numbers.text(row.first(LoadResult.PER_SECOND)),
+                        Numbers.text(row.second(LoadResult.PER_SECOND)),
+                        Numbers.text(row.first(LoadResult.SERVER_CPU)),
+                        Numbers.text(row.second(LoadResult.SERVER_CPU)),
+                        Numbers.text(row.second(LoadResult.CLIENT_CPU))))
                 .toList();
         return String.format(
                 Locale.ROOT,
@@ -63,8 +62,8 @@ final class SummaryTables {
                     name,
                     ratio(jetcd),
                     ratio(own),
-                    both(jetcd, LoadResult::perSecond),
-                    both(jetcd, LoadResult::serverMicrosPerOperation)));
+                    both(jetcd, LoadResult.PER_SECOND),
+                    both(jetcd, LoadResult.SERVER_CPU)));
         });
         String sides = " (jetcd), " + rows.get(0).names().first() + " / MetaStore";
         return section(
@@ -102,7 +101,7 @@ final class SummaryTables {
         return row == null ? "-" : Numbers.text(row.ratio()) + (row.disturbed() ? " ~" : "");
     }
 
-    static String both(@Nullable WindowRow row, ToDoubleFunction<LoadResult> figure) {
+    static String both(@Nullable WindowRow row, String figure) {
         return row == null ? "-" : Numbers.text(row.first(figure)) + " / " + Numbers.text(row.second(figure));
     }
 }

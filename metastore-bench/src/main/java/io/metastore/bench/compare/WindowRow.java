@@ -2,28 +2,28 @@ package io.metastore.bench.compare;
 
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.measure.Sample;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.measure.Spread;
-import io.metastore.bench.runner.Alternation;
 import io.metastore.bench.scenario.Goal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The throughput and latency results of one scenario.
  *
- * @param starts the alternations, grouped by server start
+ * @param starts the windows of each server start
+ * @param details the names of the figures that only this kind of load has
  */
 record WindowRow(
         String id,
-        Names names,
-        List<List<Alternation>> starts,
+        List<Samples> starts,
+        Set<String> details,
         boolean disturbed,
         @Nullable Goal throughputGoal,
         @Nullable Goal p99Goal) {
@@ -55,26 +55,44 @@ record WindowRow(
 
     /** Adds the results of another server start. */
     WindowRow plus(WindowRow more) {
-        List<List<Alternation>> all = new ArrayList<>(starts);
+        List<Samples> all = new ArrayList<>(starts);
         all.addAll(more.starts);
-        return new WindowRow(id, names, all, disturbed || more.disturbed, throughputGoal, p99Goal);
+        return new WindowRow(id, all, details, disturbed || more.disturbed, throughputGoal, p99Goal);
     }
 
-    List<Alternation> alternations() {
-        return starts.stream().flatMap(List::stream).toList();
+    Names names() {
+        List<String> servers = starts.get(0).servers();
+        return new Names(servers.get(0), servers.get(1));
+    }
+
+    /** Returns the windows of all starts. */
+    Samples windows() {
+        Samples all = new Samples();
+        for (Samples start : starts) {
+            start.servers().forEach(server -> start.of(server).forEach(sample -> all.add(server, sample.figures())));
+        }
+        return all;
+    }
+
+    /** Returns the CPU share of other processes in each alternation: the higher one of its two windows. */
+    static List<Double> foreignShares(Samples samples) {
+        List<Sample> second = samples.of(samples.servers().get(1));
+        return samples.of(samples.servers().get(0)).stream()
+                .map(first -> Math.max(first.number(LoadResult.FOREIGN_CPU), second.get(first.round()).number(LoadResult.FOREIGN_CPU)))
+                .toList();
     }
 
     Spread ratio() {
-        return ratioOf(LoadResult::perSecond);
+        return ratioOf(LoadResult.PER_SECOND);
     }
 
     Spread p99Ratio() {
-        return ratioOf(result -> result.latency().p99Micros());
+        return ratioOf(LoadResult.P99);
     }
 
     /** Returns the ratio of server CPU per operation. */
     Spread cpuRatio() {
-        return ratioOf(LoadResult::serverMicrosPerOperation);
+        return ratioOf(LoadResult.SERVER_CPU);
     }
 
     /**
@@ -82,12 +100,14 @@ record WindowRow(
      * which more alternations cannot average out. A start uses the mean of its windows, so that rare stalls are
      * included.
      */
-    private Spread ratioOf(ToDoubleFunction<LoadResult> figure) {
-        List<List<Alternation>> samples = starts.size() > 1
-                ? starts
-                : alternations().stream().map(List::of).toList();
-        return Spread.of(samples.stream()
-                .map(sample -> Alternation.ratio(sample, figure))
+    private Spread ratioOf(String figure) {
+        Names names = names();
+        if (starts.size() == 1) {
+            return Spread.of(starts.get(0).ratios(names.second, names.first, sample -> sample.number(figure)));
+        }
+        return Spread.of(starts.stream()
+                .map(start -> start.sum(names.second, figure) / start.sum(names.first, figure))
+                .filter(Double::isFinite)
                 .toList());
     }
 
@@ -98,9 +118,8 @@ record WindowRow(
     }
 
     long errors() {
-        return alternations().stream()
-                .mapToLong(a -> a.first().errors() + a.second().errors())
-                .sum();
+        Samples all = windows();
+        return (long) (all.sum(names().first, LoadResult.ERRORS) + all.sum(names().second, LoadResult.ERRORS));
     }
 
     List<String> cells() {
@@ -108,23 +127,21 @@ record WindowRow(
                 (throughputGoal == null ? "" : throughputGoal.toString()) + (p99Goal == null ? "" : ", p99 " + p99Goal);
         return List.of(
                 disturbed ? id + " ~" : id,
-                Numbers.format("%.0f", first(LoadResult::perSecond)),
-                Numbers.format("%.0f", second(LoadResult::perSecond)),
+                Numbers.format("%.0f", first(LoadResult.PER_SECOND)),
+                Numbers.format("%.0f", second(LoadResult.PER_SECOND)),
                 ratio().toString(),
-                Numbers.format("%.0f", first(r -> r.latency().p99Micros())),
-                Numbers.format("%.0f", second(r -> r.latency().p99Micros())),
+                Numbers.format("%.0f", first(LoadResult.P99)),
+                Numbers.format("%.0f", second(LoadResult.P99)),
                 p99Ratio().toString(),
-                Numbers.format("%.1f", first(LoadResult::serverMicrosPerOperation)),
-                Numbers.format("%.1f", second(LoadResult::serverMicrosPerOperation)),
+                Numbers.format("%.1f", first(LoadResult.SERVER_CPU)),
+                Numbers.format("%.1f", second(LoadResult.SERVER_CPU)),
                 Numbers.format(
                         "%.2f",
-                        median(a -> (a.first().clientMicrosPerOperation()
-                                        + a.second().clientMicrosPerOperation())
-                                / 2)),
+                        (first(LoadResult.CLIENT_CPU) + second(LoadResult.CLIENT_CPU)) / 2),
                 cpuRatio().toString(),
-                Numbers.format("%.0f", first(WindowRow::residentMebibytes)),
-                Numbers.format("%.0f", second(WindowRow::residentMebibytes)),
-                Numbers.format("%.0f", 100 * median(Alternation::foreignShare)),
+                Numbers.format("%.0f", first(LoadResult.RSS) / (1 << 20)),
+                Numbers.format("%.0f", second(LoadResult.RSS) / (1 << 20)),
+                Numbers.format("%.0f", 100 * Spread.of(foreignShares(windows())).median()),
                 Long.toString(errors()),
                 goal,
                 goal.isEmpty() ? "" : met() ? "yes" : "no",
@@ -133,23 +150,14 @@ record WindowRow(
 
     /** Returns the load-specific details of the last alternation. */
     private String remarks() {
-        List<Alternation> alternations = alternations();
-        if (alternations.isEmpty()) {
-            return "";
-        }
-        Alternation last = alternations.get(alternations.size() - 1);
-        Set<String> keys = new LinkedHashSet<>(last.first().more().keySet());
-        keys.addAll(last.second().more().keySet());
-        List<String> remarks = new ArrayList<>();
-        keys.forEach(key -> remarks.add("%s %s / %s"
-                .formatted(
-                        key,
-                        plain(last.first().more().getOrDefault(key, "-")),
-                        plain(last.second().more().getOrDefault(key, "-")))));
-        return String.join("; ", remarks);
+        return details.stream()
+                .map(name -> "%s %s / %s".formatted(name, last(names().first, name), last(names().second, name)))
+                .collect(Collectors.joining("; "));
     }
 
-    private static String plain(Object value) {
+    private String last(String server, String name) {
+        List<Sample> windows = windows().of(server);
+        Object value = windows.get(windows.size() - 1).figures().getOrDefault(name, "-");
         return value instanceof Double number ? Numbers.format("%.1f", number) : value.toString();
     }
 
@@ -170,26 +178,15 @@ record WindowRow(
         map.put("goal", String.valueOf(throughputGoal));
         map.put("p99_goal", String.valueOf(p99Goal));
         map.put("met", met());
-        map.put(names.first, alternations().stream().map(a -> a.first().toMap()).toList());
-        map.put(
-                names.second,
-                alternations().stream().map(a -> a.second().toMap()).toList());
+        map.putAll(windows().json());
         return map;
     }
 
-    double first(ToDoubleFunction<LoadResult> of) {
-        return median(a -> of.applyAsDouble(a.first()));
+    double first(String figure) {
+        return windows().spread(names().first, figure).median();
     }
 
-    double second(ToDoubleFunction<LoadResult> of) {
-        return median(a -> of.applyAsDouble(a.second()));
-    }
-
-    private double median(Function<Alternation, Double> of) {
-        return Spread.of(alternations().stream().map(of).toList()).median();
-    }
-
-    private static double residentMebibytes(LoadResult result) {
-        return result.serverMemory().residentMebibytes();
+    double second(String figure) {
+        return windows().spread(names().second, figure).median();
     }
 }

@@ -22,6 +22,15 @@ public record LoadResult(
         ProcessUsage.Memory serverMemory,
         Map<String, Object> more) {
 
+    // The keys of toMap that comparisons read.
+    public static final String PER_SECOND = "per_second";
+    public static final String P99 = "p99_us";
+    public static final String ERRORS = "errors";
+    public static final String SERVER_CPU = "server_cpu_us_per_op";
+    public static final String CLIENT_CPU = "client_cpu_us_per_op";
+    public static final String FOREIGN_CPU = "foreign_cpu_share";
+    public static final String RSS = "server_rss_bytes";
+
     /** The key in {@link #more} for the longest time without a successful put, in milliseconds. */
     public static final String LONGEST_STALL = "longest_silence_ms";
 
@@ -95,20 +104,20 @@ public record LoadResult(
         map.put("name", name);
         map.put("seconds", cpu.nanos() / 1e9);
         map.put("operations", operations);
-        map.put("per_second", perSecond());
+        map.put(PER_SECOND, perSecond());
         map.put("reply_mb_per_second", megabytesPerSecond());
         map.put("p50_us", latency.p50Micros());
-        map.put("p99_us", latency.p99Micros());
+        map.put(P99, latency.p99Micros());
         map.put("p999_us", latency.p999Micros());
         map.put("max_us", latency.maxMicros());
-        map.put("errors", errors);
+        map.put(ERRORS, errors);
         map.put("error_texts", errorTexts);
-        map.put("server_cpu_us_per_op", serverMicrosPerOperation());
+        map.put(SERVER_CPU, serverMicrosPerOperation());
         map.put("server_cpu_us_per_op_by_thread", threadMicrosPerOperation());
-        map.put("client_cpu_us_per_op", clientMicrosPerOperation());
-        map.put("foreign_cpu_share", cpu.foreignShare());
+        map.put(CLIENT_CPU, clientMicrosPerOperation());
+        map.put(FOREIGN_CPU, cpu.foreignShare());
         if (serverMemory.isKnown()) {
-            map.put("server_rss_bytes", serverMemory.residentBytes());
+            map.put(RSS, serverMemory.residentBytes());
             map.put("server_rss_anonymous_bytes", serverMemory.anonymousBytes());
             map.put("server_rss_peak_bytes", serverMemory.peakBytes());
         }

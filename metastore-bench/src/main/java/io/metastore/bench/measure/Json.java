@@ -11,6 +11,7 @@ import com.google.gson.ToNumberPolicy;
 import com.google.gson.reflect.TypeToken;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,12 @@ public final class Json {
     /** Doubles get four decimals; NaN and infinities become null. */
     public static String write(@Nullable Object value) {
         return GSON.toJson(value) + "\n";
+    }
+
+    /** Returns the value if it is a JSON object, and an empty one otherwise. */
+    @SuppressWarnings("unchecked") // keys of JSON objects are strings
+    public static Map<String, Object> asMap(@Nullable Object value) {
+        return value instanceof Map<?, ?> ? (Map<String, Object>) value : new LinkedHashMap<>();
     }
 
     private static JsonElement rounded(double value) {

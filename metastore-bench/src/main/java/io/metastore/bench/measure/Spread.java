@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /** The median, minimum and maximum of a sample. */
 public record Spread(double median, double min, double max) {
-    public static final Spread NONE = new Spread(0, 0, 0);
+    public static final Spread NONE = new Spread(Double.NaN, Double.NaN, Double.NaN);
 
     public static Spread of(double... numbers) {
         if (numbers.length == 0) {

@@ -42,7 +42,7 @@ public final class CutoverCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException, InterruptedException {
+    int measure() throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
         List<String> notes = prepare(List.of(etcd(), metastore(), apiServer));

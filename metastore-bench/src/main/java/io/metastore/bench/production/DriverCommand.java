@@ -43,13 +43,13 @@ abstract class DriverCommand implements Callable<Integer> {
      *
      * @throws IllegalArgumentException if an option is invalid
      */
-    abstract int measure() throws IOException, InterruptedException;
+    abstract int measure() throws IOException;
 
     /** Returns the number of consecutive ports that the driver opens. */
     abstract int portCount();
 
     @Override
-    public final Integer call() throws InterruptedException {
+    public final Integer call() {
         try {
             requireRange("--port", port, 1, 65_536 - portCount());
             return measure();
@@ -79,7 +79,7 @@ abstract class DriverCommand implements Callable<Integer> {
         return servers.metastore();
     }
 
-    GoDriver driver() throws IOException, InterruptedException {
+    GoDriver driver() throws IOException {
         if (prebuiltDriver != null) {
             return new GoDriver(prebuiltDriver.toAbsolutePath());
         }
@@ -110,7 +110,7 @@ abstract class DriverCommand implements Callable<Integer> {
     }
 
     /** Runs the driver once, and returns its formatted figures by name. */
-    Map<String, String> runOnce(ServerProgram server, String... flags) throws IOException, InterruptedException {
+    Map<String, String> runOnce(ServerProgram server, String... flags) throws IOException {
         Map<String, String> figures = new HashMap<>();
         driver().run(driverArguments(server, flags), (figure, value) -> {
             log(figure + " " + value);

@@ -19,7 +19,7 @@ record GoDriver(Path executable) {
     private static final Pattern FIGURE = Pattern.compile("([a-z0-9-]+) (\\d+(?:\\.\\d+)?|NaN)");
 
     /** Uses the same flags as {@code .ci/install-etcd}, so that Go reuses the packages that it compiled for etcd. */
-    static GoDriver build(Path go) throws IOException, InterruptedException {
+    static GoDriver build(Path go) throws IOException {
         Path jar = Path.of(URI.create(GoDriver.class
                 .getProtectionDomain()
                 .getCodeSource()
@@ -45,14 +45,14 @@ record GoDriver(Path executable) {
      *
      * @throws IOException if the round fails; the first line of the message is the cause, and the members' logs follow
      */
-    void run(List<String> arguments, ObjDoubleConsumer<String> listener) throws IOException, InterruptedException {
+    void run(List<String> arguments, ObjDoubleConsumer<String> listener) throws IOException {
         List<String> command = new ArrayList<>(List.of(executable.toString()));
         command.addAll(arguments);
         execute(new ProcessBuilder(command), listener);
     }
 
     private static void execute(ProcessBuilder builder, ObjDoubleConsumer<String> listener)
-            throws IOException, InterruptedException {
+            throws IOException {
         Process process = builder.redirectErrorStream(true).start();
         List<String> messages = new ArrayList<>();
         try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
@@ -68,6 +68,9 @@ record GoDriver(Path executable) {
                 messages.add(builder.command().get(0) + " exited with " + process.exitValue());
                 throw new IOException(String.join("\n", messages));
             }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
         } finally {
             process.destroy();
         }

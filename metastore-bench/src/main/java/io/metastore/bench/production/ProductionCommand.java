@@ -2,7 +2,8 @@ package io.metastore.bench.production;
 
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.runner.PairedRunner;
+import io.metastore.bench.measure.Samples;
+import io.metastore.bench.runner.Rounds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -94,7 +95,7 @@ public final class ProductionCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException, InterruptedException {
+    int measure() throws IOException {
         checkOptions();
         List<ServerProgram> programs = new ArrayList<>(noEtcd ? List.of(metastore()) : List.of(etcd(), metastore()));
         if (baseline != null) {
@@ -103,26 +104,22 @@ public final class ProductionCommand extends DriverCommand {
         }
         GoDriver driver = driver();
         List<String> notes = describe(programs);
-        ProductionTable table = new ProductionTable();
-        int exitCode = 0;
-        for (int round = 0; round < rounds; round++) {
-            for (ServerProgram program : PairedRunner.ordered(programs, round)) {
-                String label = "round " + (round + 1) + " " + program.name();
-                try {
-                    driver.run(roundArguments(program), (figure, value) -> {
-                        log(label + " " + figure + " " + value);
-                        table.add(program.name(), figure, value);
-                    });
-                } catch (IOException e) {
-                    String failure = label + " FAILED: " + e.getMessage();
-                    log(failure);
-                    notes.add(failure.lines().findFirst().orElseThrow());
-                    exitCode = 1;
-                }
+        List<String> failures = new ArrayList<>();
+        Samples samples = Rounds.ofPrograms(programs).measure(rounds, (program, sample) -> {
+            String label = "round " + (sample.round() + 1) + " " + program.name();
+            try {
+                driver.run(roundArguments(program), (figure, value) -> {
+                    log(label + " " + figure + " " + value);
+                    sample.put(figure, value);
+                });
+            } catch (IOException e) {
+                String failure = label + " FAILED: " + e.getMessage();
+                log(failure);
+                failures.add(failure.lines().findFirst().orElseThrow());
             }
-        }
-        print(Markdown.list(notes) + table.toMarkdown());
-        return exitCode;
+        });
+        print(Markdown.list(notes) + Markdown.list(failures) + new ProductionTable(samples).toMarkdown());
+        return failures.isEmpty() ? 0 : 1;
     }
 
     private List<String> describe(List<ServerProgram> programs) throws IOException {

@@ -2,22 +2,19 @@ package io.metastore.bench.production;
 
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.measure.Spread;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
-/** Collects the driver's figures over all rounds, and renders their medians, ranges and ratios. */
-final class ProductionTable {
+/** Renders the medians, ranges and ratios of the driver's figures. */
+record ProductionTable(Samples samples) {
     static final String ETCD = "etcd";
     static final String METASTORE = "metastore";
     static final String BASELINE = "baseline";
 
     private record Row(String figure, String label) {}
-
-    private record Series(String server, String figure) {}
 
     private static final List<Row> HEADLINE = List.of(
             new Row("update-p50-ms", "Update p50, ms"),
@@ -66,8 +63,6 @@ final class ProductionTable {
             new Row("overload-after-read-p99-ms", "Read p99 5 s afterwards, ms"),
             new Row("overload-after-errors", "Failed requests 5 s afterwards"));
 
-    private final Map<Series, List<Double>> values = new HashMap<>();
-
     /** @param repeats whether the heavy client sends requests for a fixed time */
     private static List<Row> beside(String phase, boolean repeats) {
         return List.of(
@@ -79,11 +74,6 @@ final class ProductionTable {
                         : new Row(phase + "-ms", phase + ": duration of the heavy work, ms"));
     }
 
-    void add(String server, String figure, double value) {
-        values.computeIfAbsent(new Series(server, figure), unused -> new ArrayList<>())
-                .add(value);
-    }
-
     String toMarkdown() {
         return table("Lower is better", HEADLINE)
                 + table("Other figures", DETAILS)
@@ -92,21 +82,19 @@ final class ProductionTable {
     }
 
     private String table(String title, List<Row> rows) {
-        boolean hasBaseline =
-                values.keySet().stream().anyMatch(series -> series.server().equals(BASELINE));
-        int columns = hasBaseline ? 6 : 4;
+        int columns = samples.servers().contains(BASELINE) ? 6 : 4;
         List<List<String>> lines = new ArrayList<>();
         for (Row row : rows) {
-            Series etcd = new Series(ETCD, row.figure());
-            Series metastore = new Series(METASTORE, row.figure());
-            Series baseline = new Series(BASELINE, row.figure());
-            if (Stream.of(etcd, metastore, baseline).anyMatch(values::containsKey)) {
+            if (samples.names().contains(row.figure())) {
+                Spread etcd = samples.spread(ETCD, row.figure());
+                Spread metastore = samples.spread(METASTORE, row.figure());
+                Spread baseline = samples.spread(BASELINE, row.figure());
                 List<String> cells = List.of(
                         row.label(),
-                        Numbers.text(spread(etcd)),
-                        Numbers.text(spread(metastore)),
+                        Numbers.text(etcd),
+                        Numbers.text(metastore),
                         ratio(metastore, etcd),
-                        Numbers.text(spread(baseline)),
+                        Numbers.text(baseline),
                         ratio(metastore, baseline));
                 lines.add(cells.subList(0, columns));
             }
@@ -116,12 +104,9 @@ final class ProductionTable {
         return lines.isEmpty() ? "" : "\n" + Markdown.table(header.subList(0, columns), lines);
     }
 
-    private String ratio(Series series, Series reference) {
-        double ratio = spread(series).median() / spread(reference).median();
+    private static String ratio(Spread figure, Spread reference) {
+        double ratio = figure.median() / reference.median();
         return Double.isFinite(ratio) ? Numbers.text(ratio) : "-";
     }
 
-    private Spread spread(Series series) {
-        return Spread.of(values.getOrDefault(series, List.of(Double.NaN)));
-    }
 }

@@ -47,7 +47,7 @@ public final class StandbyImpactCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException, InterruptedException {
+    int measure() throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         requireRange("--backlog", backlog, 1, 1_000_000);
         requireRange("--rate", rate, 1, 100_000);

@@ -50,7 +50,7 @@ public final class StandbyLagCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException, InterruptedException {
+    int measure() throws IOException {
         requireRange("--rate", rate, 1, 100_000);
         requireRange("--seconds", seconds, 1, 3600);
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);

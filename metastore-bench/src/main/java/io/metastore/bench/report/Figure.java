@@ -1,10 +1,13 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.Json;
+import io.metastore.bench.measure.Sample;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalDouble;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Extracts one number from a recorded run. */
+/** Extracts one number from a workload's sample, or NaN if it was not measured. */
 @FunctionalInterface
 interface Figure {
     Figure PER_SECOND = first("per_second");
@@ -14,74 +17,51 @@ interface Figure {
     Figure P999_MICROS = first("p999_us");
     Figure COUNT = first("count");
     Figure SECONDS = detail("seconds");
-    Figure ERRORS = run -> number(run.get("errors"));
+    Figure ERRORS = run -> run.number("errors");
     Figure SERVER_CPU_MICROS = detail("server_cpu_seconds").times(1e6).per(COUNT);
 
     Figure CLIENT_CPU_MICROS = detail("client_cpu_seconds").times(1e6).per(COUNT);
     Figure RESIDENT_MIB = detail("server_rss_bytes").times(1 / 1048576.0);
     Figure CORES = detail("server_cpu_seconds").per(SECONDS);
-    Figure GC_PAUSES = run -> number(run.get("gc_pauses"));
+    Figure GC_PAUSES = run -> run.number("gc_pauses");
     Figure GC_SHARE =
-            ((Figure) run -> number(run.get("gc_pause_ms"))).times(0.1).per(SECONDS);
+            ((Figure) run -> run.number("gc_pause_ms")).times(0.1).per(SECONDS);
     Figure WRITTEN_BYTES_PER_OPERATION = detail("disk_written_bytes").per(COUNT);
     Figure FLUSHES_PER_OPERATION = detail("disk_flushes").per(COUNT);
 
-    OptionalDouble in(Map<String, Object> run);
+    double in(Sample run);
 
     /** Reads a field of the first result row, which summarizes the workload. */
     static Figure first(String name) {
-        return run -> run.get("rows") instanceof List<?> rows && !rows.isEmpty()
-                ? number(Recording.asMap(rows.get(0)).get(name))
-                : OptionalDouble.empty();
+        return run -> number(lines(run).findFirst().orElse(null), name);
     }
 
     static Figure line(String line, String name) {
-        return run -> {
-            if (run.get("rows") instanceof List<?> rows) {
-                for (Object row : rows) {
-                    Map<String, Object> numbers = Recording.asMap(row);
-                    if (line.equals(numbers.get("name"))) {
-                        return number(numbers.get(name));
-                    }
-                }
-            }
-            return OptionalDouble.empty();
-        };
+        return run -> number(lines(run).filter(row -> line.equals(row.get("name"))).findFirst().orElse(null), name);
     }
 
     static Figure detail(String name) {
-        return run ->
-                run.get("details") instanceof Map<?, ?> details ? number(details.get(name)) : OptionalDouble.empty();
+        return run -> number(run.figures().get("details"), name);
     }
 
     default Figure times(double factor) {
-        return run -> {
-            OptionalDouble value = in(run);
-            return value.isPresent() ? OptionalDouble.of(value.getAsDouble() * factor) : value;
-        };
+        return run -> in(run) * factor;
     }
 
     default Figure per(Figure denominator) {
-        return run -> {
-            OptionalDouble value = in(run);
-            OptionalDouble divisor = denominator.in(run);
-            return value.isPresent() && divisor.isPresent() && divisor.getAsDouble() > 0
-                    ? OptionalDouble.of(value.getAsDouble() / divisor.getAsDouble())
-                    : OptionalDouble.empty();
-        };
+        return run -> in(run) / denominator.in(run);
     }
 
     /** Converts a mean latency in microseconds to the operations per second of one closed-loop worker. */
     default Figure inverseMicros() {
-        return run -> {
-            OptionalDouble micros = in(run);
-            return micros.isPresent() && micros.getAsDouble() > 0
-                    ? OptionalDouble.of(1e6 / micros.getAsDouble())
-                    : OptionalDouble.empty();
-        };
+        return run -> 1e6 / in(run);
     }
 
-    private static OptionalDouble number(@org.jspecify.annotations.Nullable Object value) {
-        return value instanceof Number number ? OptionalDouble.of(number.doubleValue()) : OptionalDouble.empty();
+    private static Stream<Map<String, Object>> lines(Sample run) {
+        return run.figures().get("rows") instanceof List<?> rows ? rows.stream().map(Json::asMap) : Stream.empty();
+    }
+
+    private static double number(@Nullable Object object, String name) {
+        return Json.asMap(object).get(name) instanceof Number number ? number.doubleValue() : Double.NaN;
     }
 }

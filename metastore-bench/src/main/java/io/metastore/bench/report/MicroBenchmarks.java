@@ -96,7 +96,7 @@ final class MicroBenchmarks {
             Map<String, Object> results = Json.readObject("{\"results\":" + Files.readString(result) + "}");
             if (results.get("results") instanceof List<?> list) {
                 // Keeps local paths out of the published figures.
-                list.forEach(benchmark -> Recording.asMap(benchmark).keySet().removeAll(List.of("jvm", "jvmArgs")));
+                list.forEach(benchmark -> Json.asMap(benchmark).keySet().removeAll(List.of("jvm", "jvmArgs")));
             }
             recording.put(KEY, results);
         } catch (IOException e) {
@@ -117,8 +117,8 @@ final class MicroBenchmarks {
     /** Bytes that client and server allocate for one operation, in one process. */
     static Optional<Double> bytesPerOperation(Recording recording, String row) {
         return result(recording, row)
-                .map(result -> Recording.asMap(result.getOrDefault("secondaryMetrics", Map.of())))
-                .map(metrics -> Recording.asMap(metrics.getOrDefault("gc.alloc.rate.norm", Map.of())))
+                .map(result -> Json.asMap(result.getOrDefault("secondaryMetrics", Map.of())))
+                .map(metrics -> Json.asMap(metrics.getOrDefault("gc.alloc.rate.norm", Map.of())))
                 .flatMap(metric -> metric.get("score") instanceof Number score
                         ? Optional.of(score.doubleValue())
                         : Optional.empty());
@@ -129,10 +129,10 @@ final class MicroBenchmarks {
     }
 
     private static Optional<Map<String, Object>> result(Recording recording, String row) {
-        Object results = Recording.asMap(recording.object(KEY).orElse(Map.of())).get("results");
+        Object results = Json.asMap(recording.object(KEY).orElse(Map.of())).get("results");
         if (results instanceof List<?> list) {
             for (Object result : list) {
-                Map<String, Object> map = Recording.asMap(result);
+                Map<String, Object> map = Json.asMap(result);
                 String name = String.valueOf(map.get("benchmark"));
                 if (BENCHMARKS.containsKey(row) && name.endsWith("." + BENCHMARKS.get(row))) {
                     return Optional.of(map);

@@ -1,15 +1,16 @@
 package io.metastore.bench.report;
 
 import io.metastore.bench.measure.Json;
+import io.metastore.bench.measure.Sample;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.measure.Spread;
 import io.metastore.bench.scenario.Profile;
-import java.util.ArrayList;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
 
 /** The raw results of a report, stored as JSON. The report can be rendered again from them. */
 final class Recording {
@@ -64,12 +65,20 @@ final class Recording {
         row(row).put("command", command);
     }
 
-    void addRun(String row, String server, Map<String, Object> run) {
-        Object runs = row(row).computeIfAbsent(server, name -> new ArrayList<Object>());
-        if (runs instanceof List<?> list) {
-            List<Object> more = new ArrayList<>(list);
-            more.add(run);
-            row(row).put(server, more);
+    /** Returns a view through which rounds can be added to the row. */
+    Samples samples(String row) {
+        return new Samples(row(row));
+    }
+
+    /** Records a failure of the action. It ends the row on that server, so that only adjacent runs are ever paired. */
+    void attempt(String row, String server, Path dataDir, Runnable action) {
+        try {
+            if (failure(row, server).isEmpty()) {
+                action.run();
+            }
+        } catch (IllegalStateException e) {
+            // The message can quote the server's log, which names its data directory.
+            fail(row, server, String.valueOf(e.getMessage()).replace(dataDir + "/", ""));
         }
     }
 
@@ -156,23 +165,13 @@ final class Recording {
         return Optional.ofNullable(row(row).get("command")).map(Object::toString);
     }
 
-    List<Map<String, Object>> runs(String row, String server) {
-        List<Map<String, Object>> runs = new ArrayList<>();
-        if (row(row).get(server) instanceof List<?> list) {
-            for (Object run : list) {
-                runs.add(asMap(run));
-            }
-        }
-        return runs;
+    List<Sample> runs(String row, String server) {
+        return samples(row).of(server);
     }
 
     /** Returns the median, minimum and maximum of a figure over all runs; empty if no run has it. */
     Optional<Spread> spread(String row, String server, Figure figure) {
-        double[] values = runs(row, server).stream()
-                .map(figure::in)
-                .flatMapToDouble(OptionalDouble::stream)
-                .toArray();
-        return values.length == 0 ? Optional.empty() : Optional.of(Spread.of(values));
+        return Optional.of(samples(row).spread(server, figure::in)).filter(spread -> !spread.equals(Spread.NONE));
     }
 
     Optional<Double> median(String row, String server, Figure figure) {
@@ -187,17 +186,7 @@ final class Recording {
 
     /** Returns MetaStore's figure divided by etcd's, for each round. */
     List<Double> ratios(String row, Figure figure) {
-        List<Map<String, Object>> ours = runs(row, OURS);
-        List<Map<String, Object>> etcd = runs(row, ETCD);
-        List<Double> ratios = new ArrayList<>();
-        for (int i = 0; i < Math.min(ours.size(), etcd.size()); i++) {
-            OptionalDouble numerator = figure.in(ours.get(i));
-            OptionalDouble denominator = figure.in(etcd.get(i));
-            if (numerator.isPresent() && denominator.isPresent() && denominator.getAsDouble() > 0) {
-                ratios.add(numerator.getAsDouble() / denominator.getAsDouble());
-            }
-        }
-        return ratios;
+        return samples(row).ratios(OURS, ETCD, figure::in);
     }
 
     /** Returns whether the row has failed on either server. */
@@ -241,14 +230,7 @@ final class Recording {
         return child(child(all, "rows"), id);
     }
 
-    @SuppressWarnings("unchecked") // keys of JSON objects are strings
     private static Map<String, Object> child(Map<String, Object> parent, String name) {
-        Object child = parent.computeIfAbsent(name, key -> new LinkedHashMap<String, Object>());
-        return child instanceof Map<?, ?> ? (Map<String, Object>) child : new LinkedHashMap<>();
-    }
-
-    @SuppressWarnings("unchecked") // keys of JSON objects are strings
-    static Map<String, Object> asMap(Object object) {
-        return object instanceof Map<?, ?> ? (Map<String, Object>) object : Map.of();
+        return Json.asMap(parent.computeIfAbsent(name, key -> new LinkedHashMap<String, Object>()));
     }
 }

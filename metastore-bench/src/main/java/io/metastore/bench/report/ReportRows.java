@@ -6,7 +6,7 @@ import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.driver.Driver;
 import io.metastore.bench.driver.LoadTarget;
 import io.metastore.bench.driver.Pause;
-import io.metastore.bench.runner.PairedRunner;
+import io.metastore.bench.runner.Rounds;
 import io.metastore.bench.runner.ServerUnderTest;
 import io.metastore.bench.scenario.Profile;
 import io.metastore.bench.scenario.WorkloadScenario;
@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Runs the report's scenarios with a {@link PairedRunner} and records their results. */
+/** Runs the report's scenarios in {@link Rounds} and records their results. */
 final class ReportRows {
     private static final Duration AFTER_RESUME = Duration.ofMillis(20);
     /** Clusters are not suspended, so the other one needs time to finish its work. */
@@ -36,15 +36,13 @@ final class ReportRows {
             "single --operation=lease --workers=8",
             "single --operation=txn");
 
-    private final PairedRunner runner;
+    private final Rounds<ServerUnderTest> rounds;
     private final int members;
-    private final Duration settle;
     private final Path dir;
 
     ReportRows(List<ServerUnderTest> servers, int members, Path dir) {
-        this.runner = new PairedRunner(servers, true);
+        this.rounds = Rounds.ofRunning(servers, true, members == 1 ? AFTER_RESUME : BETWEEN_CLUSTERS);
         this.members = members;
-        this.settle = members == 1 ? AFTER_RESUME : BETWEEN_CLUSTERS;
         this.dir = dir;
     }
 
@@ -53,7 +51,7 @@ final class ReportRows {
      * compile, and gets a quarter of one warm-up.
      */
     void warmUp(Profile profile) {
-        runner.run(0, settle, server -> {
+        rounds.run(0, server -> {
             boolean jvm = server.name().equals(Recording.OURS);
             double seconds = profile.warmupSeconds() / WARM_UP.size() / (jvm ? 1 : 4);
             workload(server, WorkloadScenario.of("W4 --watchers=100 --shared-prefix --ops=" + profile.share(1_000)));
@@ -85,7 +83,7 @@ final class ReportRows {
 
     /** Deletes the report's keys, so that a server that was already running does not keep gigabytes of them. */
     void cleanUp() {
-        runner.run(0, settle, server -> {
+        rounds.run(0, server -> {
             try {
                 erase(server);
             } catch (IllegalStateException e) {
@@ -97,35 +95,19 @@ final class ReportRows {
 
     private void measure(WorkloadScenario row, Recording recording) {
         recording.command(row.id(), "workload " + row.arguments());
-        attempt(0, row, recording, server -> {
-            erase(server);
-            if (row.wantsWarmUp()) {
-                workload(server, row);
-            } else {
-                Pause.millis(AFTER_ERASE.toMillis());
-            }
+        rounds.run(0, server -> recording.attempt(row.id(), server.name(), dir, () -> prepare(server, row)));
+        rounds.measure(recording.samples(row.id()), row.rounds(), (server, sample) -> {
+            recording.attempt(row.id(), server.name(), dir, () -> sample.putAll(measureRound(server, row)));
         });
-        int before = recording.runs(row.id(), Recording.OURS).size();
-        for (int round = before; round < before + row.rounds(); round++) {
-            attempt(
-                    round,
-                    row,
-                    recording,
-                    server -> recording.addRun(row.id(), server.name(), measureRound(server, row)));
-        }
     }
 
-    /** A failure stops the row on that server, so that only adjacent runs are ever paired. */
-    private void attempt(int round, WorkloadScenario row, Recording recording, Consumer<ServerUnderTest> action) {
-        runner.run(round, settle, server -> {
-            try {
-                if (recording.failure(row.id(), server.name()).isEmpty()) {
-                    action.accept(server);
-                }
-            } catch (IllegalStateException e) {
-                recording.fail(row.id(), server.name(), String.valueOf(e.getMessage()));
-            }
-        });
+    private static void prepare(ServerUnderTest server, WorkloadScenario row) {
+        erase(server);
+        if (row.wantsWarmUp()) {
+            workload(server, row);
+        } else {
+            Pause.millis(AFTER_ERASE.toMillis());
+        }
     }
 
     private Map<String, Object> measureRound(ServerUnderTest server, WorkloadScenario row) {

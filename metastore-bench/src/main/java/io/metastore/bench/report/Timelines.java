@@ -1,8 +1,9 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.Json;
+import io.metastore.bench.measure.Sample;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /** Reads the time series of a row's last run. */
 final class Timelines {
@@ -10,11 +11,11 @@ final class Timelines {
 
     /** One value for each interval; empty if there was no timeline. */
     static List<Double> values(Recording recording, String row, String server, String name) {
-        List<Map<String, Object>> runs = recording.runs(row, server);
+        List<Sample> runs = recording.runs(row, server);
         List<Double> values = new ArrayList<>();
-        if (!runs.isEmpty() && runs.get(runs.size() - 1).get("timeline") instanceof List<?> intervals) {
+        if (!runs.isEmpty() && runs.get(runs.size() - 1).figures().get("timeline") instanceof List<?> intervals) {
             for (Object interval : intervals) {
-                if (Recording.asMap(interval).get(name) instanceof Number number) {
+                if (Json.asMap(interval).get(name) instanceof Number number) {
                     values.add(number.doubleValue());
                 }
             }

@@ -1,4 +1,4 @@
-/** Alternates measurements between servers and warms them up. */
+/** Alternates measurements between servers, warms them up and times their starts. */
 @NullMarked
 package io.metastore.bench.runner;
 

@@ -7,6 +7,7 @@ import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.Loads;
 import io.metastore.bench.load.WatchPlan;
+import io.metastore.bench.measure.Sample;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,12 +17,12 @@ enum Curve {
     /** The number of keys with 100-byte values. Measures random puts and gets, and a first page with its count. */
     KEYS(10_000, 100_000, 1_000_000, 10_000_000, 100_000_000) {
         @Override
-        List<Point> measure(Bench bench, int size) {
+        List<Sample> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, size, SMALL_VALUE);
             loads.fill(100, 16, FILL_TIMEOUT).orThrow();
             return List.of(
-                    point(size, "put", warm(bench, plan -> loads.put(plan))),
-                    point(size, "get", warm(bench, plan -> loads.get(plan))),
+                    point(size, "put", loads.put(bench.plan(IN_FLIGHT)).orThrow()),
+                    point(size, "get", loads.get(bench.plan(IN_FLIGHT)).orThrow()),
                     point(size, "count", loads.count(500, bench.plan(4)).orThrow()));
         }
     },
@@ -29,7 +30,7 @@ enum Curve {
     /** The value size in bytes. */
     VALUES(100, 1_024, 10_240, 102_400, 1_048_576) {
         @Override
-        List<Point> measure(Bench bench, int size) {
+        List<Sample> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 64, size);
             loads.fill(1, 4, FILL_TIMEOUT).orThrow();
             return List.of(
@@ -41,7 +42,7 @@ enum Curve {
     /** The number of connections, each with one call in flight. */
     CONNECTIONS_OPEN(1, 10, 100, 1_000, 5_000) {
         @Override
-        List<Point> measure(Bench bench, int size) {
+        List<Sample> measure(Bench bench, int size) {
             bench.loads(CONNECTIONS, 10_000, VALUE).fill(100, 16, FILL_TIMEOUT).orThrow();
             Loads loads = bench.loads(size, 10_000, VALUE);
             return List.of(
@@ -53,7 +54,7 @@ enum Curve {
     /** The number of watchers, each on its own prefix. Measures the cost of an event that matches one of them. */
     WATCHERS(100, 1_000, 10_000, 100_000) {
         @Override
-        List<Point> measure(Bench bench, int size) {
+        List<Sample> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
             WatchPlan watch = new WatchPlan(size, size, Math.min(size, 1_000), VALUE);
             return List.of(point(
@@ -66,7 +67,7 @@ enum Curve {
     /** The number of live leases. Measures granting them, further grants and revocations, and keep-alives. */
     LEASES(10_000, 100_000, 1_000_000) {
         @Override
-        List<Point> measure(Bench bench, int size) {
+        List<Sample> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
             LoadResult granted =
                     loads.leases().grant(TTL_SECONDS, size, FILL_TIMEOUT).orThrow();
@@ -90,7 +91,7 @@ enum Curve {
     /** The number of uncompacted records of 10,000 keys. Measures the cost of compaction per record. */
     REVISIONS(10_000, 100_000, 1_000_000) {
         @Override
-        List<Point> measure(Bench bench, int size) {
+        List<Sample> measure(Bench bench, int size) {
             int keys = Math.min(size, 10_000);
             Loads loads = bench.loads(CONNECTIONS, keys, VALUE);
             loads.fill(100, 16, FILL_TIMEOUT).orThrow();
@@ -99,14 +100,7 @@ enum Curve {
                 loads.fill(100, 16, FILL_TIMEOUT).orThrow();
             }
             LoadResult compacted = loads.compact(FILL_TIMEOUT).orThrow();
-            return List.of(new Point(
-                    label(),
-                    size,
-                    "record erased",
-                    size * 1e9 / compacted.cpu().nanos(),
-                    compacted.cpu().serverSeconds() * 1e6 / size,
-                    compacted.latency().maxMicros(),
-                    compacted.serverMemory().residentMebibytes()));
+            return List.of(point(size, "record erased", compacted.withOperations(size)));
         }
     };
 
@@ -119,10 +113,6 @@ enum Curve {
         Window plan(int inFlight) {
             return new Window(inFlight, warmup, window);
         }
-    }
-
-    private interface Load {
-        LoadResult run(Window plan);
     }
 
     private static final int CONNECTIONS = 4;
@@ -165,13 +155,18 @@ enum Curve {
         return labels;
     }
 
-    abstract List<Point> measure(Bench bench, int size);
+    abstract List<Sample> measure(Bench bench, int size);
 
-    Point point(long size, String operation, LoadResult result) {
-        return Point.of(label(), size, operation, result);
+    Sample point(long size, String operation, LoadResult result) {
+        Sample point = new Sample(0);
+        point.figures().put("curve", label());
+        point.figures().put("size", size);
+        point.figures().put("operation", operation);
+        point.put("per_second", result.perSecond());
+        point.put("server_cpu_us_per_op", result.serverMicrosPerOperation());
+        point.put("p99_us", result.latency().p99Micros());
+        point.put("resident_mib", result.serverMemory().residentMebibytes());
+        return point;
     }
 
-    private static LoadResult warm(Bench bench, Load load) {
-        return load.run(bench.plan(IN_FLIGHT)).orThrow();
-    }
 }

@@ -5,6 +5,9 @@ import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Json;
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.measure.Sample;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -31,6 +34,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class ScaleCommand implements Callable<Integer> {
     private static final long QUOTA_BYTES = 64L << 30;
+    private static final List<String> COLUMNS =
+            List.of("curve", "size", "operation", "per second", "server CPU µs/op", "P99 ms", "resident MiB");
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -88,8 +93,7 @@ public final class ScaleCommand implements Callable<Integer> {
         }
         List<Map<String, Object>> numbers = new ArrayList<>();
         List<String> skipped = new ArrayList<>();
-        out.println("| " + String.join(" | ", Point.COLUMNS) + " |");
-        out.println("|" + " --- |".repeat(Point.COLUMNS.size()));
+        out.print(Markdown.table(COLUMNS, List.of()));
         try (ServerLauncher launcher =
                 new ServerLauncher(servers.workDir, QUOTA_BYTES, 4, List.of(program))) {
             for (Curve curve : chosen) {
@@ -102,9 +106,9 @@ public final class ScaleCommand implements Callable<Integer> {
                                 String.format(Locale.ROOT, "%s %,d: beyond %d s", curve.label(), size, curveSeconds));
                         continue;
                     }
-                    for (Point point : measure(launcher, program, curve, size, skipped)) {
-                        out.println(point.toMarkdown());
-                        numbers.add(point.toMap());
+                    for (Sample point : measure(launcher, program, curve, size, skipped)) {
+                        out.println(line(point));
+                        numbers.add(point.figures());
                     }
                     out.flush();
                     last = Duration.ofNanos(System.nanoTime() - begin).minus(spent);
@@ -119,7 +123,7 @@ public final class ScaleCommand implements Callable<Integer> {
         return numbers.isEmpty() ? 1 : 0;
     }
 
-    private List<Point> measure(
+    private List<Sample> measure(
             ServerLauncher launcher, ServerProgram program, Curve curve, int size, List<String> skipped) {
         ServerProcess server = launcher.startFresh(program);
         try {
@@ -132,6 +136,19 @@ public final class ScaleCommand implements Callable<Integer> {
             launcher.stop(server);
             launcher.delete(server.dir());
         }
+    }
+
+    private static String line(Sample point) {
+        return String.format(
+                Locale.ROOT,
+                "| %s | %,.0f | %s | %,.0f | %s | %.2f | %s |",
+                point.figures().get("curve"),
+                point.number("size"),
+                point.figures().get("operation"),
+                point.number("per_second"),
+                Numbers.format("%.1f", point.number("server_cpu_us_per_op")),
+                point.number("p99_us") / 1e3,
+                Numbers.format("%.0f", point.number("resident_mib")));
     }
 
     private static Duration seconds(double seconds) {

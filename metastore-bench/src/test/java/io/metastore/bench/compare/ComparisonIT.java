@@ -7,7 +7,7 @@ import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.cluster.ServerSetup;
-import io.metastore.bench.runner.Alternation;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.scenario.Dataset;
 import io.metastore.bench.scenario.Scenario;
 import io.metastore.bench.scenario.Timing;
@@ -60,11 +60,11 @@ class ComparisonIT {
 
         try (ServerLauncher launcher = options.launcher( List.of(fake));
                 Comparison comparison = new Comparison(launcher, options, sides, 1, numbered.dataset())) {
-            List<Alternation> pairs = comparison.measure(numbered).alternations();
+            Samples windows = comparison.measure(numbered).windows();
 
             // The first two loads warm up.
-            assertThat(pairs).map(pair -> pair.first().more().get("load")).containsExactlyInAnyOrder(3, 6, 7);
-            assertThat(pairs).map(pair -> pair.second().more().get("load")).containsExactlyInAnyOrder(4, 5, 8);
+            assertThat(windows.of("one")).map(sample -> sample.figures().get("load")).containsExactlyInAnyOrder(3, 6, 7);
+            assertThat(windows.of("other")).map(sample -> sample.figures().get("load")).containsExactlyInAnyOrder(4, 5, 8);
             assertThat(notes).isEmpty();
             assertThat(comparison.remarks()).containsExactly("of one", "of other");
         }

@@ -6,6 +6,7 @@ import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.Latency;
 import io.metastore.bench.measure.ProcessUsage;
+import io.metastore.bench.scenario.Goal;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -23,19 +24,21 @@ class DisturbedPutsTest {
                 Map.of());
     }
 
-    private static DisturbedPuts rounds(long... failed) {
-        DisturbedPuts rounds = new DisturbedPuts();
+    private final DisturbedPuts rounds = new DisturbedPuts("s");
+
+    private void addRounds(String server, long... failed) {
         for (long failedInRound : failed) {
-            rounds.add(1, puts(0), puts(failedInRound));
+            rounds.add(server, 1, puts(0), puts(failedInRound));
         }
-        return rounds;
     }
 
     @Test
     void oneFailedPutInOneRoundMissesTheGoal() {
         Report report = new Report(Map.of(), "etcd", 1);
 
-        DisturbedPuts.report(report, "due", "s", null, rounds(2, 0, 3), rounds(0, 1, 0));
+        addRounds("etcd", 2, 0, 3);
+        addRounds("metastore", 0, 1, 0);
+        rounds.report(report, "due", Goal.atMost(5));
 
         assertThat(report.toMarkdown())
                 .contains("| due | puts failed meanwhile, in all | 5.00 | 1.00 | <= 0 | no |")

@@ -6,8 +6,8 @@ import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.Latency;
 import io.metastore.bench.measure.ProcessUsage;
+import io.metastore.bench.measure.Samples;
 import io.metastore.bench.measure.Spread;
-import io.metastore.bench.runner.Alternation;
 import io.metastore.bench.scenario.Goal;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +18,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(20)
 class WindowRowTest {
     private static final WindowRow.Names NAMES = new WindowRow.Names("etcd", "ours");
+
+    private record Alternation(LoadResult first, LoadResult second) {}
 
     private static LoadResult result(long operations, double p99, long errors, double foreign) {
         return result(operations, p99, errors, foreign, 10_000);
@@ -41,7 +43,16 @@ class WindowRowTest {
     }
 
     private static WindowRow row(Goal throughput, Goal p99, Alternation... alternations) {
-        return new WindowRow("put-50", NAMES, List.of(List.of(alternations)), false, throughput, p99);
+        return row("put-50", NAMES, throughput, p99, alternations);
+    }
+
+    private static WindowRow row(String id, WindowRow.Names names, Goal throughput, Goal p99, Alternation... pairs) {
+        Samples samples = new Samples();
+        for (Alternation pair : pairs) {
+            samples.add(names.first(), pair.first().toMap());
+            samples.add(names.second(), pair.second().toMap());
+        }
+        return new WindowRow(id, List.of(samples), pairs[0].second().more().keySet(), false, throughput, p99);
     }
 
     @Test
@@ -103,8 +114,7 @@ class WindowRowTest {
                 new Alternation(result(100, 10, 0, 0), result(90, 10, 0, 0).with(Map.of("lost", 7)));
         Report report = new Report(Map.of(), "etcd", 1);
         report.add(row(null, null, one));
-        report.add(new WindowRow(
-                "audit-put", new WindowRow.Names("ours", "ours with audit"), List.of(List.of(one)), false, null, null));
+        report.add(row("audit-put", new WindowRow.Names("ours", "ours with audit"), null, null, one));
 
         assertThat(report.toMarkdown())
                 .contains("| row | etcd /s | ours /s |", "| row | ours /s | ours with audit /s |", "| lost - / 7 |");
@@ -122,7 +132,7 @@ class WindowRowTest {
         new TreeMap<>(Map.of("app/lock/jetcd", 200, "app/lock/own", 300, "sweep/sort/fresh/4KB", 50))
                 .forEach((id, operations) -> {
                     Alternation pair = new Alternation(result(100, 10, 0, 0), result(operations, 10, 0, 0, 4_000));
-                    report.add(new WindowRow(id, NAMES, List.of(List.of(pair)), false, null, null));
+                    report.add(row(id, NAMES, null, null, pair));
                 });
         assertThat(report.toMarkdown())
                 .containsSubsequence(

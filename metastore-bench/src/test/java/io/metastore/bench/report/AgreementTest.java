@@ -11,8 +11,8 @@ class AgreementTest {
     private static Recording run(int etcdRate, Map<String, Integer> ourRates) {
         Recording recording = Recording.begin(Profile.MOMENT, List.of(Recording.ETCD, Recording.OURS), Map.of());
         ourRates.forEach((row, rate) -> {
-            recording.addRun(row, Recording.ETCD, Map.of("rows", List.of(Map.of("per_second", etcdRate))));
-            recording.addRun(row, Recording.OURS, Map.of("rows", List.of(Map.of("per_second", rate))));
+            recording.samples(row).add(Recording.ETCD, Map.of("rows", List.of(Map.of("per_second", etcdRate))));
+            recording.samples(row).add(Recording.OURS, Map.of("rows", List.of(Map.of("per_second", rate))));
         });
         return recording;
     }

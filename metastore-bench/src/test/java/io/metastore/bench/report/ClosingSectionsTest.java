@@ -12,7 +12,7 @@ class ClosingSectionsTest {
     void aGoodRoundDoesNotHideAFailure() {
         Recording recording = Recording.begin(Profile.MOMENT, List.of(Recording.OURS), Map.of());
         recording.command("w4-100", "workload W4");
-        recording.addRun("w4-100", Recording.OURS, Map.of("rows", List.of(Map.of("per_second", 1))));
+        recording.samples("w4-100").add(Recording.OURS, Map.of("rows", List.of(Map.of("per_second", 1))));
         recording.fail("w4-100", Recording.OURS, "3 events were lost");
 
         assertThat(ClosingSections.conclusion(recording))

@@ -19,8 +19,8 @@ class RepetitionTest {
     private void measured(String id, int rounds, double low, double high) {
         rows.add(new WorkloadScenario(id, "", 5));
         for (int round = 0; round < rounds; round++) {
-            recording.addRun(id, Recording.ETCD, rate(1));
-            recording.addRun(id, Recording.OURS, rate(round % 2 == 0 ? low : high));
+            recording.samples(id).add(Recording.ETCD, rate(1));
+            recording.samples(id).add(Recording.OURS, rate(round % 2 == 0 ? low : high));
         }
     }
 

@@ -129,7 +129,7 @@ class ReportCommandTest {
     @Test
     void showsMemoryEngineRowsAtThePublishedDurations() {
         Recording recording = Recording.begin(Profile.STANDARD, List.of(Recording.OURS), Map.of());
-        recording.addRun("memory-w2", Recording.OURS, Map.of("rows", List.of(Map.of("per_second", 1234))));
+        recording.samples("memory-w2").add(Recording.OURS, Map.of("rows", List.of(Map.of("per_second", 1234))));
 
         assertThat(MarkdownReport.of(recording))
                 .containsSubsequence(
@@ -235,8 +235,8 @@ class ReportCommandTest {
         Recording recording = emptyRecording(Profile.STANDARD, "a");
         recording.command("w2", "workload W2");
         for (int rate : List.of(180, 220)) {
-            recording.addRun("w2", Recording.OURS, Map.of("rows", List.of(Map.of("per_second", rate))));
-            recording.addRun("w2", Recording.ETCD, Map.of("rows", List.of(Map.of("per_second", 100))));
+            recording.samples("w2").add(Recording.OURS, Map.of("rows", List.of(Map.of("per_second", rate))));
+            recording.samples("w2").add(Recording.ETCD, Map.of("rows", List.of(Map.of("per_second", 100))));
         }
 
         assertThat(MarkdownReport.of(recording))

@@ -12,14 +12,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Disk use over time under 2 MiB/s of overwrites with auto-compaction. The load needs little CPU, so both servers run
  * at once.
  */
-final class ChurnRows implements RowGroup {
-    private static final String ID = "disk-churn";
+final class ChurnRows  {
+    static final String ID = "disk-churn";
     private static final KeySpace HOT_KEYS = new KeySpace("bench/hot/", 4);
     private static final int HOT_VALUE_BYTES = 256 << 10;
     private static final int HOT_PUTS_PER_SECOND = 8;
@@ -30,13 +29,9 @@ final class ChurnRows implements RowGroup {
     private static final int PERIOD_SECONDS = 60;
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private ChurnRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         List<ServerProcess> servers = launcher.programs().stream()
                 .map(program -> launcher.startFresh(
                         program.with("--auto-compaction-mode=periodic", "--auto-compaction-retention=10s")))

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The throughput of a new cluster's first puts, without any server warm-up. */
-final class ColdStartRows implements RowGroup {
+final class ColdStartRows  {
     private record Case(String id, int members, int puts, int inFlight, double minRatio) {}
 
     private static final List<Case> CASES = List.of(
@@ -25,13 +25,11 @@ final class ColdStartRows implements RowGroup {
     private static final int VALUE_BYTES = 256;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    @Override
-    public List<String> ids() {
-        return CASES.stream().map(Case::id).toList();
-    }
+    static final RowGroup GROUP = new RowGroup(CASES.stream().map(Case::id).toList(), ColdStartRows::run);
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    private ColdStartRows() {}
+
+    private static void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
         var unused = throughput(launcher, options, launcher.programs().get(0), CLIENT_WARM_UP);
         CASES.stream().filter(row -> chosen.contains(row.id())).forEach(row -> measure(launcher, options, row, report));
     }

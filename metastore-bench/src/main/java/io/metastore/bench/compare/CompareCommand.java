@@ -82,27 +82,27 @@ public final class CompareCommand implements Callable<Integer> {
 
     private List<RowGroup> groups() {
         List<RowGroup> groups = new ArrayList<>();
-        Scenarios.all(options.dataScale).forEach(suite -> groups.add(new ScenarioRows(suite)));
+        Scenarios.all(options.dataScale).forEach(suite -> groups.add(new ScenarioRows(suite).group()));
         groups.addAll(List.of(
-                new StartupRows(),
-                new MemoryRows(),
-                new StreamRows(),
-                new ScaleRows(),
-                new FailoverRows(),
-                new LeaseExpiryRows(),
-                new InstallRows(),
-                new FootprintRows(),
-                new ColdStartRows(),
-                new ChurnRows(),
-                new SnapshotRows(),
-                new DefragRows()));
+                RowGroup.of(StartupRows.ID, StartupRows::run),
+                RowGroup.of(MemoryRows.ID, MemoryRows::run),
+                RowGroup.of(StreamRows.ID, StreamRows::run),
+                RowGroup.of(ScaleRows.ID, ScaleRows::run),
+                RowGroup.of(FailoverRows.ID, FailoverRows::run),
+                RowGroup.of(LeaseExpiryRows.ID, LeaseExpiryRows::run),
+                RowGroup.of(InstallRows.ID, InstallRows::run)));
+        groups.addAll(FootprintRows.GROUPS);
+        groups.addAll(List.of(ColdStartRows.GROUP,
+                RowGroup.of(ChurnRows.ID, ChurnRows::run),
+                RowGroup.of(SnapshotRows.ID, SnapshotRows::run),
+                RowGroup.of(DefragRows.ID, DefragRows::run)));
         return groups;
     }
 
     private void runGroup(ServerLauncher launcher, RowGroup group, Set<String> chosen, Report report) {
 
         try {
-            group.run(launcher, options, chosen, report);
+            group.measurement().run(launcher, options, chosen, report);
         } catch (IllegalStateException e) {
             report.fail(group.ids().stream().filter(chosen::contains).collect(Collectors.joining(", ")), e);
         }

@@ -7,25 +7,19 @@ import io.metastore.bench.load.Loads;
 import io.metastore.bench.measure.Samples;
 import io.metastore.bench.scenario.Dataset;
 import java.time.Duration;
-import java.util.List;
-import java.util.Set;
 
 /** Defragments a store that is half garbage, under concurrent puts. */
-final class DefragRows implements RowGroup {
-    private static final String ID = "defrag-5g";
+final class DefragRows  {
+    static final String ID = "defrag-5g";
     private static final int VALUE_BYTES = 1_000;
     private static final Duration FILL_TIMEOUT = Duration.ofMinutes(30);
     private static final Duration TIMEOUT = Duration.ofMinutes(9);
     /** Few, because measuring both servers once takes minutes. */
     private static final int MAX_ALTERNATIONS = 3;
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private DefragRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         Dataset dataset = Dataset.filled("bench/key/", options.defragKeys(VALUE_BYTES), VALUE_BYTES);
         Samples samples = new Samples();
         try (Comparison comparison =

@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -25,8 +24,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * Measures the write outage after the leader of three members is killed. New puts go to both followers continuously,
  * because a put that is already in flight may wait for its full timeout.
  */
-final class FailoverRows implements RowGroup {
-    private static final String ID = "three-failover";
+final class FailoverRows  {
+    static final String ID = "three-failover";
     private static final int IN_FLIGHT = 32;
     private static final int BETWEEN_PROBES_MILLIS = 50;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -34,13 +33,9 @@ final class FailoverRows implements RowGroup {
     private static final int VALUE_BYTES = 256;
     private static final Window ONE = new Window(1, Duration.ZERO, Duration.ofMillis(1));
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private FailoverRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         Spread etcd = Spread.of(gaps(launcher, options, launcher.programs().get(0)));
         launcher.stopAll();
         Spread ours = Spread.of(gaps(launcher, options, launcher.programs().get(1)));

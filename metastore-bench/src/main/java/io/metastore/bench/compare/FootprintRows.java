@@ -16,17 +16,15 @@ import io.metastore.bench.scenario.Goal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /** The memory and disk use of a single member with little data. Each row starts new servers. */
-final class FootprintRows implements RowGroup {
+record FootprintRows(ServerLauncher launcher, CompareOptions options, Report report) {
     private static final String IDLE = "footprint/idle";
     private static final String PUTS = "footprint/puts";
     private static final String AFTER_LOAD = "footprint/after-load";
@@ -39,36 +37,26 @@ final class FootprintRows implements RowGroup {
     private static final KeySpace KEYS = new KeySpace("bench/key/", 10_000);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    @Override
-    public List<String> ids() {
-        return List.of(IDLE, PUTS, AFTER_LOAD, LISTS, DISK);
-    }
-
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
-        Run run = new Run(launcher, options, report);
-        Map<String, Runnable> rows = Map.of(
-                IDLE, run::idle, PUTS, run::puts, AFTER_LOAD, run::afterLoad, LISTS, run::lists, DISK, run::disk);
-        for (String id : ids().stream().filter(chosen::contains).toList()) {
-            try {
-                Objects.requireNonNull(rows.get(id)).run();
-            } catch (IllegalStateException e) {
-                report.fail(id, e);
-            }
-            launcher.stopAll();
-        }
-    }
+    static final List<RowGroup> GROUPS = List.of(
+            row(IDLE, FootprintRows::idle),
+            row(PUTS, FootprintRows::puts),
+            row(AFTER_LOAD, FootprintRows::afterLoad),
+            row(LISTS, FootprintRows::lists),
+            row(DISK, FootprintRows::disk));
 
     private record Lists(double peakMebibytes, long served) {}
 
-    private record Run(ServerLauncher launcher, CompareOptions options, Report report) {
-        void idle() {
+    private static RowGroup row(String id, Consumer<FootprintRows> row) {
+        return RowGroup.of(id, (launcher, options, report) -> row.accept(new FootprintRows(launcher, options, report)));
+    }
+
+    private void idle() {
             List<ServerProcess> servers = start();
             Pause.millis(options.scaled(5_000));
-            add(IDLE, "idle RSS, MiB", Goal.atMost(150), servers, Run::resident);
+            add(IDLE, "idle RSS, MiB", Goal.atMost(150), servers, FootprintRows::resident);
         }
 
-        void puts() {
+    private void puts() {
             int puts = options.scaled(60_000);
             add(PUTS, "RSS after " + puts + " puts, MiB", Goal.atMost(260), start(), server -> {
                 overwrite(launcher.loads(server, KEYS, 256), puts, 100);
@@ -76,7 +64,7 @@ final class FootprintRows implements RowGroup {
             });
         }
 
-        void afterLoad() {
+    private void afterLoad() {
             int restMillis = options.scaled(60_000);
             // The first server is idle while the second is under load.
             List<CompletableFuture<Double>> rssAfterIdle = new ArrayList<>();
@@ -95,10 +83,10 @@ final class FootprintRows implements RowGroup {
                     "RSS " + restMillis / 1_000 + " s after heavy load, MiB",
                     Goal.atMost(300),
                     rssAfterIdle,
-                    Run::join);
+                    FootprintRows::join);
         }
 
-        void lists() {
+    private void lists() {
             List<Lists> results = List.of(
                     list(launcher.programs().get(0)),
                     list(launcher.programs().get(1).with("--memory-budget=" + (BUDGET_MIB << 20))));
@@ -126,7 +114,7 @@ final class FootprintRows implements RowGroup {
             return new Lists(peak, join(served));
         }
 
-        void disk() {
+    private void disk() {
             add(DISK, "disk after churn, compaction and defragmentation, MiB", Goal.atMost(200), start(), server -> {
                 Loads loads = ChurnRows.loads(launcher, server);
                 for (int round = 0; round < options.scaled(24); round++) {
@@ -170,4 +158,3 @@ final class FootprintRows implements RowGroup {
             }
         }
     }
-}

@@ -15,11 +15,10 @@ import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 
 /** Installs a 1 GB snapshot on a fourth member, under concurrent puts. */
-final class InstallRows implements RowGroup {
-    private static final String ID = "three-install-1g";
+final class InstallRows  {
+    static final String ID = "three-install-1g";
     private static final int KEYS = 1_000_000;
     private static final int VALUE_BYTES = 1_000;
     private static final int IN_FLIGHT = 32;
@@ -29,13 +28,9 @@ final class InstallRows implements RowGroup {
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
     private static final int SETTLE_SECONDS = 10;
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private InstallRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         DisturbedPuts seen = new DisturbedPuts("start of the new member to its ready line, s");
         for (ServerProgram program : launcher.programs()) {
             measure(launcher, options, program, seen);

@@ -13,11 +13,10 @@ import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 
 /** Expires 100,000 leases within one second on three members, under concurrent puts. */
-final class LeaseExpiryRows implements RowGroup {
-    private static final String ID = "three-leases-due";
+final class LeaseExpiryRows  {
+    static final String ID = "three-leases-due";
     private static final int LEASES = 100_000;
     private static final KeySpace KEYS = new KeySpace("bench/key/", 10_000);
     private static final int VALUE_BYTES = 256;
@@ -30,13 +29,9 @@ final class LeaseExpiryRows implements RowGroup {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private LeaseExpiryRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         DisturbedPuts seen = new DisturbedPuts("last lease due to all gone, s");
         for (ServerProgram program : launcher.programs()) {
             measure(launcher, options, program, seen, report);

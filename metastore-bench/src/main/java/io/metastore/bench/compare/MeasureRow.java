@@ -38,12 +38,8 @@ record MeasureRow(
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("id", id);
         map.put("measure", what);
-        map.put("etcd", etcd.median());
-        map.put("etcd_min", etcd.min());
-        map.put("etcd_max", etcd.max());
-        map.put("ours", ours.median());
-        map.put("ours_min", ours.min());
-        map.put("ours_max", ours.max());
+        etcd.putInto(map, "etcd");
+        ours.putInto(map, "ours");
         map.put("goal", String.valueOf(goal));
         map.put("met", met());
         return map;

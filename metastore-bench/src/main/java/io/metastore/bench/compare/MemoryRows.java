@@ -10,24 +10,18 @@ import io.metastore.bench.measure.Samples;
 import io.metastore.bench.runner.Rounds;
 import io.metastore.bench.scenario.Goal;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** Measures resident memory with 1,000,000 keys of 256 bytes, after random gets and puts. */
-final class MemoryRows implements RowGroup {
-    private static final String ID = "memory-1m";
+final class MemoryRows  {
+    static final String ID = "memory-1m";
     private static final String LOADED = "resident after puts and gets, MiB";
     private static final int KEYS = 1_000_000;
     private static final int VALUE_BYTES = 256;
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private MemoryRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         Samples samples = Rounds.ofPrograms(launcher.programs()).measure(1, (program, sample) -> {
             ServerProcess server = launcher.startFresh(program);
             Loads loads = launcher.loads(server, new KeySpace("bench/key/", KEYS), VALUE_BYTES);

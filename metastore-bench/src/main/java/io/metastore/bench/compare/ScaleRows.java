@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -27,8 +26,8 @@ import java.util.stream.Stream;
  * Measures throughput, memory and restart time with ten million keys, one server at a time. Throughput is compared with
  * that at ten thousand keys.
  */
-final class ScaleRows implements RowGroup {
-    private static final String ID = "scale-10m";
+final class ScaleRows  {
+    static final String ID = "scale-10m";
     private static final int FEW_KEYS = 10_000;
     private static final int VALUE_BYTES = 100;
     private static final int IN_FLIGHT = 256;
@@ -44,13 +43,9 @@ final class ScaleRows implements RowGroup {
     private static final String RESTART_GET = "restart to first linearizable get, s";
     private static final String RESTART_RESIDENT = "resident after the restart, MiB";
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private ScaleRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         Samples samples = new Samples();
         for (ServerProgram program : launcher.programs()) {
             measure(launcher, options, program, (label, value) -> samples.add(program.name(), Map.of(label, value)));

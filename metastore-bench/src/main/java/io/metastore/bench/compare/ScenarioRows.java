@@ -8,14 +8,12 @@ import java.util.List;
 import java.util.Set;
 
 /** Measures the selected scenarios of one suite. A row that fails does not stop the others. */
-record ScenarioRows(Scenarios.Suite suite) implements RowGroup {
-    @Override
-    public List<String> ids() {
-        return suite.scenarios().stream().map(Scenario::id).toList();
+record ScenarioRows(Scenarios.Suite suite)  {
+    RowGroup group() {
+        return new RowGroup(suite.scenarios().stream().map(Scenario::id).toList(), this::run);
     }
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    private void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
         List<Scenario> left = new ArrayList<>(suite.scenarios());
         left.removeIf(scenario -> !chosen.contains(scenario.id()));
         for (int start = 0; start < options.starts && !left.isEmpty(); start++) {

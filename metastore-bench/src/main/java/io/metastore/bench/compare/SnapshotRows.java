@@ -10,13 +10,11 @@ import io.metastore.bench.scenario.Dataset;
 import io.metastore.bench.scenario.Goal;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** Downloads a 1 GB snapshot, with and without concurrent puts. */
-final class SnapshotRows implements RowGroup {
-    private static final String ID = "snapshot-1g";
+final class SnapshotRows  {
+    static final String ID = "snapshot-1g";
     private static final String ALONE = "snapshot alone, MB/s";
     private static final String ALONE_RATIO = "its MB/s alone against etcd's";
     private static final String BESIDE = "snapshot beside puts, MB/s";
@@ -24,13 +22,9 @@ final class SnapshotRows implements RowGroup {
     private static final int VALUE_BYTES = 1_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private SnapshotRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         Dataset dataset = Dataset.filled("bench/key/", options.snapshotKeys(VALUE_BYTES), VALUE_BYTES);
         Samples samples = new Samples();
         // The snapshot has an event loop of its own, so that puts do not wait for its bytes in the client.

@@ -11,24 +11,18 @@ import io.metastore.bench.measure.Samples;
 import io.metastore.bench.scenario.Goal;
 import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** Measures the throughput and the server's memory growth during a 1 GB RangeStream. */
-final class StreamRows implements RowGroup {
-    private static final String ID = "stream-1g";
+final class StreamRows  {
+    static final String ID = "stream-1g";
     private static final String GROWTH = "resident memory above that before the stream, MiB";
     private static final int KEYS = 1_000_000;
     private static final int VALUE_BYTES = 1_000;
 
-    @Override
-    public List<String> ids() {
-        return List.of(ID);
-    }
+    private StreamRows() {}
 
-    @Override
-    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
         Samples samples = new Samples();
         for (ServerProgram program : launcher.programs()) {
             ServerProcess server = launcher.startFresh(program);

@@ -165,15 +165,9 @@ record WindowRow(
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("id", id);
         map.put("starts", starts.size());
-        map.put("ratio", ratio().median());
-        map.put("ratio_min", ratio().min());
-        map.put("ratio_max", ratio().max());
-        map.put("p99_ratio", p99Ratio().median());
-        map.put("p99_ratio_min", p99Ratio().min());
-        map.put("p99_ratio_max", p99Ratio().max());
-        map.put("cpu_ratio", cpuRatio().median());
-        map.put("cpu_ratio_min", cpuRatio().min());
-        map.put("cpu_ratio_max", cpuRatio().max());
+        ratio().putInto(map, "ratio");
+        p99Ratio().putInto(map, "p99_ratio");
+        cpuRatio().putInto(map, "cpu_ratio");
         map.put("disturbed", disturbed);
         map.put("goal", String.valueOf(throughputGoal));
         map.put("p99_goal", String.valueOf(p99Goal));

@@ -119,6 +119,13 @@ abstract class DriverCommand implements Callable<Integer> {
         return figures;
     }
 
+    /** Returns a table row with the figures {@code PREFIX-NAME}. */
+    static List<String> row(String label, String prefix, List<String> names, Map<String, String> figures) {
+        List<String> cells = new ArrayList<>(List.of(label));
+        names.forEach(name -> cells.add(figures.getOrDefault(prefix + "-" + name, Numbers.NOT_MEASURED)));
+        return cells;
+    }
+
     void print(String report) {
         PrintWriter out = spec.commandLine().getOut();
         out.print(report);

@@ -1,9 +1,7 @@
 package io.metastore.bench.production;
 
 import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -67,12 +65,7 @@ public final class StandbyImpactCommand extends DriverCommand {
                 "-backlog=" + backlog,
                 "-rate=" + rate,
                 "-duration=" + seconds + "s");
-        List<List<String>> rows = new ArrayList<>();
-        for (String phase : PHASES) {
-            List<String> cells = new ArrayList<>(List.of(phase));
-            FIGURES.forEach(figure -> cells.add(figures.getOrDefault(phase + "-" + figure, Numbers.NOT_MEASURED)));
-            rows.add(cells);
-        }
+        List<List<String>> rows = PHASES.stream().map(phase -> row(phase, phase, FIGURES, figures)).toList();
         print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
         return 0;
     }

@@ -74,16 +74,11 @@ public final class StandbyLagCommand extends DriverCommand {
         notes.add("CPU per standby member, millicores: " + figures.get("standby-millicores"));
         List<List<String>> rows = new ArrayList<>();
         for (int window = 1; window <= WINDOWS; window++) {
-            rows.add(row(Numbers.text((double) seconds * window / WINDOWS), "window-" + window, figures));
+            rows.add(row(Numbers.text((double) seconds * window / WINDOWS), "window-" + window, FIGURES, figures));
         }
-        rows.add(row("Whole run", "all", figures));
+        rows.add(row("Whole run", "all", FIGURES, figures));
         print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
         return 0;
     }
 
-    private static List<String> row(String label, String prefix, Map<String, String> figures) {
-        List<String> cells = new ArrayList<>(List.of(label));
-        FIGURES.forEach(figure -> cells.add(figures.getOrDefault(prefix + "-" + figure, Numbers.NOT_MEASURED)));
-        return cells;
-    }
 }

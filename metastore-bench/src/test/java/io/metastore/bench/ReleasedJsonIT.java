@@ -28,7 +28,8 @@ class ReleasedJsonIT {
     @Test
     void loadAndWorkloadKeepTheirFields() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
-            String server = " --endpoint=" + etcd.endpoint() + " --server-pid=" + ProcessHandle.current().pid();
+            String server = " --endpoint=" + etcd.endpoint() + " --server-pid="
+                    + ProcessHandle.current().pid();
 
             assertLayout("load", run("load put --json --seconds=0.05 --warmup-seconds=0" + server));
             run("workload W5 --ops=2" + server, "--json=" + json());
@@ -85,16 +86,21 @@ class ReleasedJsonIT {
 
     private static void assertLayout(String command, String json) throws IOException {
         List<String> lines = Files.readAllLines(Path.of("src/test/resources/released-json.txt"));
-        assertThat(lines).filteredOn(line -> line.startsWith(command)).isNotEmpty().allSatisfy(line -> {
-            String[] pathAndFields = line.split(": ", 2);
-            JsonElement element = JsonParser.parseString("{\"" + command + "\":" + json + "}");
-            for (String step : pathAndFields[0].split("/", -1)) {
-                element = step.equals("0") ? element.getAsJsonArray().get(0) : element.getAsJsonObject().get(step);
-                assertThat(element).as(step).isNotNull();
-            }
-            List<String> fields = new ArrayList<>(List.of(pathAndFields[1].split(" ")));
-            fields.removeIf(field -> !ProcessUsage.HAS_PROC && field.matches(NEEDS_PROC));
-            assertThat(element.getAsJsonObject().keySet()).containsAll(fields);
-        });
+        assertThat(lines)
+                .filteredOn(line -> line.startsWith(command))
+                .isNotEmpty()
+                .allSatisfy(line -> {
+                    String[] pathAndFields = line.split(": ", 2);
+                    JsonElement element = JsonParser.parseString("{\"" + command + "\":" + json + "}");
+                    for (String step : pathAndFields[0].split("/", -1)) {
+                        element = step.equals("0")
+                                ? element.getAsJsonArray().get(0)
+                                : element.getAsJsonObject().get(step);
+                        assertThat(element).as(step).isNotNull();
+                    }
+                    List<String> fields = new ArrayList<>(List.of(pathAndFields[1].split(" ")));
+                    fields.removeIf(field -> !ProcessUsage.HAS_PROC && field.matches(NEEDS_PROC));
+                    assertThat(element.getAsJsonObject().keySet()).containsAll(fields);
+                });
     }
 }

@@ -36,7 +36,8 @@ public final class ServerLauncher implements AutoCloseable {
     private int started;
 
     /** The quota applies to each server, and the connection count to {@link #loads}. */
-    public ServerLauncher(Path workDir, long quotaBytes, int connections, List<ServerProgram> programs) throws IOException {
+    public ServerLauncher(Path workDir, long quotaBytes, int connections, List<ServerProgram> programs)
+            throws IOException {
         this.quotaBytes = quotaBytes;
         this.connections = connections;
         this.programs = List.copyOf(programs);

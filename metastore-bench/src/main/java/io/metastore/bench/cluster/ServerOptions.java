@@ -14,7 +14,9 @@ public final class ServerOptions {
     @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
     private List<String> arguments = new ArrayList<>();
 
-    @Option(names = "--work-dir", description = "directory for server data and other temporary files (${DEFAULT-VALUE})")
+    @Option(
+            names = "--work-dir",
+            description = "directory for server data and other temporary files (${DEFAULT-VALUE})")
     public Path workDir = Path.of("metastore-bench-work");
 
     /** Throws an IllegalArgumentException if there is no such executable. */

@@ -17,7 +17,7 @@ import java.util.Map;
  * Disk use over time under 2 MiB/s of overwrites with auto-compaction. The load needs little CPU, so both servers run
  * at once.
  */
-final class ChurnRows  {
+final class ChurnRows {
     static final String ID = "disk-churn";
     private static final KeySpace HOT_KEYS = new KeySpace("bench/hot/", 4);
     private static final int HOT_VALUE_BYTES = 256 << 10;

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The throughput of a new cluster's first puts, without any server warm-up. */
-final class ColdStartRows  {
+final class ColdStartRows {
     private record Case(String id, int members, int puts, int inFlight, double minRatio) {}
 
     private static final List<Case> CASES = List.of(

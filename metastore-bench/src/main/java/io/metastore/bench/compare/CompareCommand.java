@@ -61,7 +61,7 @@ public final class CompareCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         long startNanos = System.nanoTime();
-        try (ServerLauncher launcher = options.launcher( programs)) {
+        try (ServerLauncher launcher = options.launcher(programs)) {
             Map<String, Object> environment = describe(launcher);
             Report report = new Report(environment, programs.get(0).name(), chosen.size());
             report.writeJson(options.json); // Fails before the measurement if the file cannot be written.
@@ -92,7 +92,8 @@ public final class CompareCommand implements Callable<Integer> {
                 RowGroup.of(LeaseExpiryRows.ID, LeaseExpiryRows::run),
                 RowGroup.of(InstallRows.ID, InstallRows::run)));
         groups.addAll(FootprintRows.GROUPS);
-        groups.addAll(List.of(ColdStartRows.GROUP,
+        groups.addAll(List.of(
+                ColdStartRows.GROUP,
                 RowGroup.of(ChurnRows.ID, ChurnRows::run),
                 RowGroup.of(SnapshotRows.ID, SnapshotRows::run),
                 RowGroup.of(DefragRows.ID, DefragRows::run)));

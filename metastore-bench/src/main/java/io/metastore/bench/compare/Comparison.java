@@ -146,11 +146,7 @@ final class Comparison implements AutoCloseable {
         // The kernel's CPU accounting is too coarse to judge a brief window by itself.
         boolean disturbed = timing.isBrief() ? 2 * quiet < options.alternations : quiet < options.alternations;
         return new WindowRow(
-                scenario.id(),
-                List.of(all), details,
-                disturbed,
-                scenario.throughputGoal(),
-                scenario.p99Goal());
+                scenario.id(), List.of(all), details, disturbed, scenario.throughputGoal(), scenario.p99Goal());
     }
 
     private void awaitQuiet(int maxSeconds) {
@@ -169,7 +165,8 @@ final class Comparison implements AutoCloseable {
 
     /** Adds rounds of a measurement that is not a scenario. */
     void addRounds(Samples samples, int count, BiConsumer<Loads, Sample> action) {
-        rounds(options.settle(Timing.LONG)).measure(samples, count, (server, sample) -> action.accept(loads(server, false), sample));
+        rounds(options.settle(Timing.LONG))
+                .measure(samples, count, (server, sample) -> action.accept(loads(server, false), sample));
     }
 
     /** Queries the servers' own counters. Call it last: serving HTTP makes a JVM recompile its network code. */

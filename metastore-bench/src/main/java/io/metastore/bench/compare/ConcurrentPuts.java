@@ -61,5 +61,4 @@ final class ConcurrentPuts {
         thread.setDaemon(true);
         thread.start();
     }
-
 }

@@ -9,7 +9,7 @@ import io.metastore.bench.scenario.Dataset;
 import java.time.Duration;
 
 /** Defragments a store that is half garbage, under concurrent puts. */
-final class DefragRows  {
+final class DefragRows {
     static final String ID = "defrag-5g";
     private static final int VALUE_BYTES = 1_000;
     private static final Duration FILL_TIMEOUT = Duration.ofMinutes(30);

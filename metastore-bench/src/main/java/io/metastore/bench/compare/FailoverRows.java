@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Measures the write outage after the leader of three members is killed. New puts go to both followers continuously,
  * because a put that is already in flight may wait for its full timeout.
  */
-final class FailoverRows  {
+final class FailoverRows {
     static final String ID = "three-failover";
     private static final int IN_FLIGHT = 32;
     private static final int BETWEEN_PROBES_MILLIS = 50;

@@ -51,110 +51,109 @@ record FootprintRows(ServerLauncher launcher, CompareOptions options, Report rep
     }
 
     private void idle() {
-            List<ServerProcess> servers = start();
-            Pause.millis(options.scaled(5_000));
-            add(IDLE, "idle RSS, MiB", Goal.atMost(150), servers, FootprintRows::resident);
-        }
+        List<ServerProcess> servers = start();
+        Pause.millis(options.scaled(5_000));
+        add(IDLE, "idle RSS, MiB", Goal.atMost(150), servers, FootprintRows::resident);
+    }
 
     private void puts() {
-            int puts = options.scaled(60_000);
-            add(PUTS, "RSS after " + puts + " puts, MiB", Goal.atMost(260), start(), server -> {
-                overwrite(launcher.loads(server, KEYS, 256), puts, 100);
-                return resident(server);
-            });
-        }
+        int puts = options.scaled(60_000);
+        add(PUTS, "RSS after " + puts + " puts, MiB", Goal.atMost(260), start(), server -> {
+            overwrite(launcher.loads(server, KEYS, 256), puts, 100);
+            return resident(server);
+        });
+    }
 
     private void afterLoad() {
-            int restMillis = options.scaled(60_000);
-            // The first server is idle while the second is under load.
-            List<CompletableFuture<Double>> rssAfterIdle = new ArrayList<>();
-            for (ServerProcess server : start()) {
-                Loads loads = launcher.loads(server, KEYS, 1_000);
-                overwrite(loads, options.scaled(200_000), 500);
-                Window reads = new Window(16, Duration.ZERO, Duration.ofMillis(options.scaled(5_000)));
-                loads.fill(100, 4, TIMEOUT).orThrow();
-                loads.range(1_000, reads).orThrow();
-                loads.compact(TIMEOUT).orThrow();
-                rssAfterIdle.add(CompletableFuture.supplyAsync(
-                        () -> resident(server), CompletableFuture.delayedExecutor(restMillis, TimeUnit.MILLISECONDS)));
-            }
-            add(
-                    AFTER_LOAD,
-                    "RSS " + restMillis / 1_000 + " s after heavy load, MiB",
-                    Goal.atMost(300),
-                    rssAfterIdle,
-                    FootprintRows::join);
+        int restMillis = options.scaled(60_000);
+        // The first server is idle while the second is under load.
+        List<CompletableFuture<Double>> rssAfterIdle = new ArrayList<>();
+        for (ServerProcess server : start()) {
+            Loads loads = launcher.loads(server, KEYS, 1_000);
+            overwrite(loads, options.scaled(200_000), 500);
+            Window reads = new Window(16, Duration.ZERO, Duration.ofMillis(options.scaled(5_000)));
+            loads.fill(100, 4, TIMEOUT).orThrow();
+            loads.range(1_000, reads).orThrow();
+            loads.compact(TIMEOUT).orThrow();
+            rssAfterIdle.add(CompletableFuture.supplyAsync(
+                    () -> resident(server), CompletableFuture.delayedExecutor(restMillis, TimeUnit.MILLISECONDS)));
         }
+        add(
+                AFTER_LOAD,
+                "RSS " + restMillis / 1_000 + " s after heavy load, MiB",
+                Goal.atMost(300),
+                rssAfterIdle,
+                FootprintRows::join);
+    }
 
     private void lists() {
-            List<Lists> results = List.of(
-                    list(launcher.programs().get(0)),
-                    list(launcher.programs().get(1).with("--memory-budget=" + (BUDGET_MIB << 20))));
-            add(LISTS, "peak anonymous memory, MiB", Goal.atMost(BUDGET_MIB), results, Lists::peakMebibytes);
-            add(LISTS, "lists answered", Goal.atLeast(LIST_COUNT), results, Lists::served);
-        }
+        List<Lists> results = List.of(
+                list(launcher.programs().get(0)),
+                list(launcher.programs().get(1).with("--memory-budget=" + (BUDGET_MIB << 20))));
+        add(LISTS, "peak anonymous memory, MiB", Goal.atMost(BUDGET_MIB), results, Lists::peakMebibytes);
+        add(LISTS, "lists answered", Goal.atLeast(LIST_COUNT), results, Lists::served);
+    }
 
-        private Lists list(ServerProgram program) {
-            ServerProcess server = launcher.startFresh(program);
-            Loads loads = launcher.loads(server, new KeySpace("bench/key/", options.scaled(3_000)), 10_000);
-            CompletableFuture<Long> served = CompletableFuture.supplyAsync(() -> {
-                loads.fill(1, 20, TIMEOUT).orThrow();
-                long bytes = (long) loads.keys().count() * loads.values().valueBytes();
-                Call list = Call.of(loads.keys().all(), ResponseCheck.minBytes(bytes));
-                return IntStream.range(0, LIST_COUNT)
-                        .filter(i ->
-                                loads.driver().runOnce("list", TIMEOUT, list).errors() == 0)
-                        .count();
-            });
-            double peak = 0;
-            do {
-                Pause.millis(10);
-                peak = Math.max(peak, ProcessUsage.memory(server.pid()).anonymousMebibytes());
-            } while (!served.isDone());
-            return new Lists(peak, join(served));
-        }
+    private Lists list(ServerProgram program) {
+        ServerProcess server = launcher.startFresh(program);
+        Loads loads = launcher.loads(server, new KeySpace("bench/key/", options.scaled(3_000)), 10_000);
+        CompletableFuture<Long> served = CompletableFuture.supplyAsync(() -> {
+            loads.fill(1, 20, TIMEOUT).orThrow();
+            long bytes = (long) loads.keys().count() * loads.values().valueBytes();
+            Call list = Call.of(loads.keys().all(), ResponseCheck.minBytes(bytes));
+            return IntStream.range(0, LIST_COUNT)
+                    .filter(i -> loads.driver().runOnce("list", TIMEOUT, list).errors() == 0)
+                    .count();
+        });
+        double peak = 0;
+        do {
+            Pause.millis(10);
+            peak = Math.max(peak, ProcessUsage.memory(server.pid()).anonymousMebibytes());
+        } while (!served.isDone());
+        return new Lists(peak, join(served));
+    }
 
     private void disk() {
-            add(DISK, "disk after churn, compaction and defragmentation, MiB", Goal.atMost(200), start(), server -> {
-                Loads loads = ChurnRows.loads(launcher, server);
-                for (int round = 0; round < options.scaled(24); round++) {
-                    ChurnRows.churn(loads, round, 80);
-                }
-                loads.compact(TIMEOUT).orThrow();
-                loads.defragment(TIMEOUT).orThrow();
-                return server.dataBytes() / MIB;
-            });
-        }
-
-        private List<ServerProcess> start() {
-            return launcher.programs().stream().map(launcher::startFresh).toList();
-        }
-
-        private <T> void add(String id, String label, Goal goal, List<T> sides, ToDoubleFunction<T> measure) {
-            double[] values = sides.stream().mapToDouble(measure).toArray();
-            report.add(new MeasureRow(id, label, Spread.of(values[0]), Spread.of(values[1]), goal));
-        }
-
-        private static void overwrite(Loads loads, int puts, int inFlight) {
-            loads.write(
-                            puts,
-                            1,
-                            inFlight,
-                            TIMEOUT,
-                            i -> Request.put(
-                                    KEYS.key(i % KEYS.count()), loads.values().random()))
-                    .orThrow();
-        }
-
-        private static double resident(ServerProcess server) {
-            return ProcessUsage.memory(server.pid()).residentMebibytes();
-        }
-
-        private static <T> T join(CompletableFuture<T> result) {
-            try {
-                return result.join();
-            } catch (CompletionException e) {
-                throw new IllegalStateException(e.getMessage(), e);
+        add(DISK, "disk after churn, compaction and defragmentation, MiB", Goal.atMost(200), start(), server -> {
+            Loads loads = ChurnRows.loads(launcher, server);
+            for (int round = 0; round < options.scaled(24); round++) {
+                ChurnRows.churn(loads, round, 80);
             }
+            loads.compact(TIMEOUT).orThrow();
+            loads.defragment(TIMEOUT).orThrow();
+            return server.dataBytes() / MIB;
+        });
+    }
+
+    private List<ServerProcess> start() {
+        return launcher.programs().stream().map(launcher::startFresh).toList();
+    }
+
+    private <T> void add(String id, String label, Goal goal, List<T> sides, ToDoubleFunction<T> measure) {
+        double[] values = sides.stream().mapToDouble(measure).toArray();
+        report.add(new MeasureRow(id, label, Spread.of(values[0]), Spread.of(values[1]), goal));
+    }
+
+    private static void overwrite(Loads loads, int puts, int inFlight) {
+        loads.write(
+                        puts,
+                        1,
+                        inFlight,
+                        TIMEOUT,
+                        i -> Request.put(
+                                KEYS.key(i % KEYS.count()), loads.values().random()))
+                .orThrow();
+    }
+
+    private static double resident(ServerProcess server) {
+        return ProcessUsage.memory(server.pid()).residentMebibytes();
+    }
+
+    private static <T> T join(CompletableFuture<T> result) {
+        try {
+            return result.join();
+        } catch (CompletionException e) {
+            throw new IllegalStateException(e.getMessage(), e);
         }
     }
+}

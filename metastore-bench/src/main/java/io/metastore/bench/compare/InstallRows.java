@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** Installs a 1 GB snapshot on a fourth member, under concurrent puts. */
-final class InstallRows  {
+final class InstallRows {
     static final String ID = "three-install-1g";
     private static final int KEYS = 1_000_000;
     private static final int VALUE_BYTES = 1_000;
@@ -39,7 +39,8 @@ final class InstallRows  {
         seen.report(report, ID, Goal.atMost(seen.baselineSeconds()));
     }
 
-    private static void measure(ServerLauncher launcher, CompareOptions options, ServerProgram program, DisturbedPuts seen) {
+    private static void measure(
+            ServerLauncher launcher, CompareOptions options, ServerProgram program, DisturbedPuts seen) {
         Cluster cluster = launcher.startCluster(program, 3);
         ServerProcess leader = launcher.leaderOf(cluster);
         Loads loads =

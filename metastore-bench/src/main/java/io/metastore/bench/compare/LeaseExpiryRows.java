@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** Expires 100,000 leases within one second on three members, under concurrent puts. */
-final class LeaseExpiryRows  {
+final class LeaseExpiryRows {
     static final String ID = "three-leases-due";
     private static final int LEASES = 100_000;
     private static final KeySpace KEYS = new KeySpace("bench/key/", 10_000);

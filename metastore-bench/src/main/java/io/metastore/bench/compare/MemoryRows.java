@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Measures resident memory with 1,000,000 keys of 256 bytes, after random gets and puts. */
-final class MemoryRows  {
+final class MemoryRows {
     static final String ID = "memory-1m";
     private static final String LOADED = "resident after puts and gets, MiB";
     private static final int KEYS = 1_000_000;
@@ -36,5 +36,4 @@ final class MemoryRows  {
         });
         report.add(ID, samples, Map.of(LOADED, Goal.atMost(768)));
     }
-
 }

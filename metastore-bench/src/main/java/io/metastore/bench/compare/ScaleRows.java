@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * Measures throughput, memory and restart time with ten million keys, one server at a time. Throughput is compared with
  * that at ten thousand keys.
  */
-final class ScaleRows  {
+final class ScaleRows {
     static final String ID = "scale-10m";
     private static final int FEW_KEYS = 10_000;
     private static final int VALUE_BYTES = 100;
@@ -59,7 +59,8 @@ final class ScaleRows  {
         report.add(ID, samples, goals);
     }
 
-    private static void measure(ServerLauncher launcher, CompareOptions options, ServerProgram program, BiConsumer<String, Double> found) {
+    private static void measure(
+            ServerLauncher launcher, CompareOptions options, ServerProgram program, BiConsumer<String, Double> found) {
         ServerProcess small = launcher.startFresh(program);
         Rates few = rates(launcher, options, small, FEW_KEYS);
         launcher.stop(small);
@@ -79,7 +80,8 @@ final class ScaleRows  {
             StartProbe start = StartProbe.restart(launcher, large, new KeySpace("bench/key/", FEW_KEYS), VALUE_BYTES);
             found.accept(RESTART_READY, start.readySeconds());
             found.accept(RESTART_GET, start.firstResponseSeconds());
-            found.accept(RESTART_RESIDENT, ProcessUsage.memory(start.server().pid()).residentMebibytes());
+            found.accept(
+                    RESTART_RESIDENT, ProcessUsage.memory(start.server().pid()).residentMebibytes());
             launcher.stop(start.server());
         }
         launcher.delete(large.dir());

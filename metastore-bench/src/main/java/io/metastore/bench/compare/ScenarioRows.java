@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Measures the selected scenarios of one suite. A row that fails does not stop the others. */
-record ScenarioRows(Scenarios.Suite suite)  {
+record ScenarioRows(Scenarios.Suite suite) {
     RowGroup group() {
         return new RowGroup(suite.scenarios().stream().map(Scenario::id).toList(), this::run);
     }

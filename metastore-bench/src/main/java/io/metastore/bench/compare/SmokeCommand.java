@@ -72,8 +72,7 @@ public final class SmokeCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         TestReport outcome = new TestReport("load-test");
-        try (ServerLauncher launcher =
-                new ServerLauncher(servers.workDir, QUOTA_BYTES, 1, List.of(program))) {
+        try (ServerLauncher launcher = new ServerLauncher(servers.workDir, QUOTA_BYTES, 1, List.of(program))) {
             ServerUnderTest server = ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher);
             for (String workload : WORKLOADS) {
                 String text = run(workload, server, outcome);

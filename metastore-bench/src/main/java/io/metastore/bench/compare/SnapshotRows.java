@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Downloads a 1 GB snapshot, with and without concurrent puts. */
-final class SnapshotRows  {
+final class SnapshotRows {
     static final String ID = "snapshot-1g";
     private static final String ALONE = "snapshot alone, MB/s";
     private static final String ALONE_RATIO = "its MB/s alone against etcd's";

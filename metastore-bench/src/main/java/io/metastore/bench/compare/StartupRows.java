@@ -8,7 +8,7 @@ import io.metastore.bench.scenario.Goal;
 import java.util.Map;
 
 /** Measures the time from starting a new member to its ready line and to its first acknowledged put. */
-final class StartupRows  {
+final class StartupRows {
     static final String ID = "startup";
     private static final String READY = "fresh member to ready line, s";
 

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Measures the throughput and the server's memory growth during a 1 GB RangeStream. */
-final class StreamRows  {
+final class StreamRows {
     static final String ID = "stream-1g";
     private static final String GROWTH = "resident memory above that before the stream, MiB";
     private static final int KEYS = 1_000_000;

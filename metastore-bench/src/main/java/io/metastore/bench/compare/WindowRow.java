@@ -78,7 +78,9 @@ record WindowRow(
     static List<Double> foreignShares(Samples samples) {
         List<Sample> second = samples.of(samples.servers().get(1));
         return samples.of(samples.servers().get(0)).stream()
-                .map(first -> Math.max(first.number(LoadResult.FOREIGN_CPU), second.get(first.round()).number(LoadResult.FOREIGN_CPU)))
+                .map(first -> Math.max(
+                        first.number(LoadResult.FOREIGN_CPU),
+                        second.get(first.round()).number(LoadResult.FOREIGN_CPU)))
                 .toList();
     }
 
@@ -135,9 +137,7 @@ record WindowRow(
                 p99Ratio().toString(),
                 Numbers.format("%.1f", first(LoadResult.SERVER_CPU)),
                 Numbers.format("%.1f", second(LoadResult.SERVER_CPU)),
-                Numbers.format(
-                        "%.2f",
-                        (first(LoadResult.CLIENT_CPU) + second(LoadResult.CLIENT_CPU)) / 2),
+                Numbers.format("%.2f", (first(LoadResult.CLIENT_CPU) + second(LoadResult.CLIENT_CPU)) / 2),
                 cpuRatio().toString(),
                 Numbers.format("%.0f", first(LoadResult.RSS) / (1 << 20)),
                 Numbers.format("%.0f", second(LoadResult.RSS) / (1 << 20)),

@@ -23,7 +23,9 @@ public record Samples(Map<String, Object> json) {
 
     /** Returns the servers in the order of their first samples. */
     public List<String> servers() {
-        return json.keySet().stream().filter(name -> json.get(name) instanceof List).toList();
+        return json.keySet().stream()
+                .filter(name -> json.get(name) instanceof List)
+                .toList();
     }
 
     public List<Sample> of(String server) {
@@ -58,7 +60,8 @@ public record Samples(Map<String, Object> json) {
     }
 
     public Spread spread(String server, ToDoubleFunction<Sample> figure) {
-        return Spread.of(of(server).stream().mapToDouble(figure).filter(Double::isFinite).toArray());
+        return Spread.of(
+                of(server).stream().mapToDouble(figure).filter(Double::isFinite).toArray());
     }
 
     /** Returns the server's figure divided by the baseline's, for each round. */

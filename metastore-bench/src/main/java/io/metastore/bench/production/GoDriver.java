@@ -51,8 +51,7 @@ record GoDriver(Path executable) {
         execute(new ProcessBuilder(command), listener);
     }
 
-    private static void execute(ProcessBuilder builder, ObjDoubleConsumer<String> listener)
-            throws IOException {
+    private static void execute(ProcessBuilder builder, ObjDoubleConsumer<String> listener) throws IOException {
         Process process = builder.redirectErrorStream(true).start();
         List<String> messages = new ArrayList<>();
         try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {

@@ -108,5 +108,4 @@ record ProductionTable(Samples samples) {
         double ratio = figure.median() / reference.median();
         return Double.isFinite(ratio) ? Numbers.text(ratio) : "-";
     }
-
 }

@@ -65,7 +65,9 @@ public final class StandbyImpactCommand extends DriverCommand {
                 "-backlog=" + backlog,
                 "-rate=" + rate,
                 "-duration=" + seconds + "s");
-        List<List<String>> rows = PHASES.stream().map(phase -> row(phase, phase, FIGURES, figures)).toList();
+        List<List<String>> rows = PHASES.stream()
+                .map(phase -> row(phase, phase, FIGURES, figures))
+                .toList();
         print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
         return 0;
     }

@@ -80,5 +80,4 @@ public final class StandbyLagCommand extends DriverCommand {
         print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
         return 0;
     }
-
 }

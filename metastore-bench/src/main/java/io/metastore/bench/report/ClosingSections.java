@@ -90,7 +90,7 @@ final class ClosingSections {
 
                 1. **Few clients**: each write pays for its own fsync and thread wake-ups
                 2. **Large values**: both the Raft log and the storage engine copy each value
-                3. **Keys beyond the caches**: reads go to RocksDB, and possibly to disk (`docs/benchmarks.md`)
+                3. **Keys beyond the caches**: a read can wait for the disk
 
                 ---
                 """.formatted(sizing(recording), recording.fact("disk"));
@@ -113,7 +113,8 @@ final class ClosingSections {
                 - **A production cluster.** Most rows use one member; in the others, three share the cores of one machine.
                 - **A cold or lightly loaded member.** Except in the restart test, the servers are warmed up first. A new JVM is slower.
                 - **TLS, authentication, authorization**: off in all rows.
-                - **Large data sets.** The data fits in memory; `docs/benchmarks.md` measures larger stores.
+                - **A small memory budget**, unless the command under *Configuration* sets one.
+                - **Large data sets.** The data fits in memory; `metastore-bench scale` measures larger stores.
                 - **Long runs**, unless the profile is `full`: short windows can hide RocksDB compactions and slow leaks.
                 - **Your clients.** A gRPC client library uses more CPU than the load client; see *Through jetcd*.
                 - **Your disk.** With few clients, throughput follows fsync latency, which is low on cached virtual disks.

@@ -24,8 +24,7 @@ interface Figure {
     Figure RESIDENT_MIB = detail("server_rss_bytes").times(1 / 1048576.0);
     Figure CORES = detail("server_cpu_seconds").per(SECONDS);
     Figure GC_PAUSES = run -> run.number("gc_pauses");
-    Figure GC_SHARE =
-            ((Figure) run -> run.number("gc_pause_ms")).times(0.1).per(SECONDS);
+    Figure GC_SHARE = ((Figure) run -> run.number("gc_pause_ms")).times(0.1).per(SECONDS);
     Figure WRITTEN_BYTES_PER_OPERATION = detail("disk_written_bytes").per(COUNT);
     Figure FLUSHES_PER_OPERATION = detail("disk_flushes").per(COUNT);
 
@@ -37,7 +36,12 @@ interface Figure {
     }
 
     static Figure line(String line, String name) {
-        return run -> number(lines(run).filter(row -> line.equals(row.get("name"))).findFirst().orElse(null), name);
+        return run -> number(
+                lines(run)
+                        .filter(row -> line.equals(row.get("name")))
+                        .findFirst()
+                        .orElse(null),
+                name);
     }
 
     static Figure detail(String name) {

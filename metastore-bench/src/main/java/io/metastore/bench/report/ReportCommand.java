@@ -77,13 +77,10 @@ public final class ReportCommand implements Callable<Integer> {
             options.etcd()
                     .ifPresent(etcd -> programs.add(
                             new ServerProgram(Recording.ETCD, etcd, options.etcdArguments).withGcLogging()));
-            programs.add(
-                    options.servers.metastore()
-                            .withGcLogging());
+            programs.add(options.servers.metastore().withGcLogging());
         }
         Profile profile = options.profile();
-        try (ServerLauncher launcher =
-                new ServerLauncher(options.servers.workDir, QUOTA_BYTES, 4, programs)) {
+        try (ServerLauncher launcher = new ServerLauncher(options.servers.workDir, QUOTA_BYTES, 4, programs)) {
             Map<String, Object> environment = new LinkedHashMap<>(Environment.describe(launcher));
             for (ServerProgram program : programs) {
                 if (program.name().equals(Recording.OURS)) {

@@ -40,5 +40,4 @@ final class RestartRuns {
         times.put("restart_ready_s", restart.readySeconds());
         return Map.of("details", times);
     }
-
 }

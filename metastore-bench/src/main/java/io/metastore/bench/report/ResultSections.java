@@ -131,7 +131,7 @@ final class ResultSections {
                                 .formatted(String.join(
                                         " / ",
                                         profile.watchers().stream()
-                                                .map("%,d"::formatted)
+                                                .map(count -> Numbers.format("%,.0f", count))
                                                 .toList())),
                         "Events per watcher: puts cycle through the keys, and a prefix watcher receives all of them; there is one writer, except in the last table",
                         "Total events: see the tables; all must arrive once and in order, or the row fails"))

@@ -12,18 +12,23 @@ public record StartProbe(ServerProcess server, double readySeconds, double first
     /** Starts a new member and puts a key. */
     public static StartProbe fresh(ServerLauncher launcher, ServerProgram program) {
         ServerProcess server = launcher.startFresh(program);
-        launcher.loads(server, new KeySpace("bench/first/", 1), 256).fill(1, 1, Duration.ofMinutes(1)).orThrow();
+        launcher.loads(server, new KeySpace("bench/first/", 1), 256)
+                .fill(1, 1, Duration.ofMinutes(1))
+                .orThrow();
         return responded(server);
     }
 
     /** Restarts a stopped member and gets one of the keys, which must exist. */
     public static StartProbe restart(ServerLauncher launcher, ServerProcess stopped, KeySpace keys, int valueBytes) {
         ServerProcess server = launcher.restart(stopped);
-        launcher.loads(server, keys, valueBytes).get(new Window(1, Duration.ZERO, Duration.ofMillis(1))).orThrow();
+        launcher.loads(server, keys, valueBytes)
+                .get(new Window(1, Duration.ZERO, Duration.ofMillis(1)))
+                .orThrow();
         return responded(server);
     }
 
     private static StartProbe responded(ServerProcess server) {
-        return new StartProbe(server, server.untilReady().toNanos() / 1e9, (System.nanoTime() - server.startNanos()) / 1e9);
+        return new StartProbe(
+                server, server.untilReady().toNanos() / 1e9, (System.nanoTime() - server.startNanos()) / 1e9);
     }
 }

@@ -168,5 +168,4 @@ enum Curve {
         point.put("resident_mib", result.serverMemory().residentMebibytes());
         return point;
     }
-
 }

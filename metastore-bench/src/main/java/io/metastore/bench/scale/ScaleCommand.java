@@ -86,16 +86,14 @@ public final class ScaleCommand implements Callable<Integer> {
             }
             chosen = (curves.isEmpty() ? Curve.labels() : curves)
                     .stream().map(Curve::labelled).toList();
-            program = servers.metastore()
-                    .with("--max-leases=0"); // the lease curve exceeds a million leases
+            program = servers.metastore().with("--max-leases=0"); // the lease curve exceeds a million leases
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         List<Map<String, Object>> numbers = new ArrayList<>();
         List<String> skipped = new ArrayList<>();
         out.print(Markdown.table(COLUMNS, List.of()));
-        try (ServerLauncher launcher =
-                new ServerLauncher(servers.workDir, QUOTA_BYTES, 4, List.of(program))) {
+        try (ServerLauncher launcher = new ServerLauncher(servers.workDir, QUOTA_BYTES, 4, List.of(program))) {
             for (Curve curve : chosen) {
                 long begin = System.nanoTime();
                 Duration last = Duration.ZERO;

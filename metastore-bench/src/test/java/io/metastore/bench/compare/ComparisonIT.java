@@ -58,13 +58,17 @@ class ComparisonIT {
                 "get", "get", Dataset.filled("bench/key/", 1_000, 16), Timing.LONG, 4, (load, plan) -> load.get(plan)
                         .with(Map.of("load", loads.incrementAndGet())));
 
-        try (ServerLauncher launcher = options.launcher( List.of(fake));
+        try (ServerLauncher launcher = options.launcher(List.of(fake));
                 Comparison comparison = new Comparison(launcher, options, sides, 1, numbered.dataset())) {
             Samples windows = comparison.measure(numbered).windows();
 
             // The first two loads warm up.
-            assertThat(windows.of("one")).map(sample -> sample.figures().get("load")).containsExactlyInAnyOrder(3, 6, 7);
-            assertThat(windows.of("other")).map(sample -> sample.figures().get("load")).containsExactlyInAnyOrder(4, 5, 8);
+            assertThat(windows.of("one"))
+                    .map(sample -> sample.figures().get("load"))
+                    .containsExactlyInAnyOrder(3, 6, 7);
+            assertThat(windows.of("other"))
+                    .map(sample -> sample.figures().get("load"))
+                    .containsExactlyInAnyOrder(4, 5, 8);
             assertThat(notes).isEmpty();
             assertThat(comparison.remarks()).containsExactly("of one", "of other");
         }

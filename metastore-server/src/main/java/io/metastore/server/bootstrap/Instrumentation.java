@@ -1,10 +1,10 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.server.diagnostics.slowlog.SlowApplies;
-import io.metastore.server.diagnostics.slowlog.WorkClocks;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.metrics.binder.MemberMetrics;
+import io.metastore.server.metrics.slowlog.SlowApplies;
+import io.metastore.server.metrics.slowlog.WorkClocks;
 import java.time.Duration;
 
 /** A member's metrics registry and the timers that measure its requests. */

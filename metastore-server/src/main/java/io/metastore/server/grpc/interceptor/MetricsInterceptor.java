@@ -10,13 +10,13 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.metastore.server.diagnostics.slowlog.CallTimes;
-import io.metastore.server.diagnostics.slowlog.SlowCalls;
 import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseBatch;
 import io.metastore.server.metrics.CallCounters;
 import io.metastore.server.metrics.CallMetrics;
+import io.metastore.server.metrics.slowlog.CallTimes;
+import io.metastore.server.metrics.slowlog.SlowCalls;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,11 +2,11 @@ package io.metastore.server.metrics.binder;
 
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftObserver;
-import io.metastore.server.diagnostics.slowlog.WorkClocks;
 import io.metastore.server.metrics.Buckets;
 import io.metastore.server.metrics.Histogram;
 import io.metastore.server.metrics.Histograms;
 import io.metastore.server.metrics.Metrics;
+import io.metastore.server.metrics.slowlog.WorkClocks;
 import io.micrometer.core.instrument.Tags;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.metastore.server.diagnostics.slowlog;
+package io.metastore.server.metrics.slowlog;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageOrBuilder;

@@ -1,4 +1,4 @@
-package io.metastore.server.diagnostics.slowlog;
+package io.metastore.server.metrics.slowlog;
 
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.metastore.server.diagnostics.slowlog;
+package io.metastore.server.metrics.slowlog;
 
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.DeleteRangeResponse;

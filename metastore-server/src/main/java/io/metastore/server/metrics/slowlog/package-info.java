@@ -2,6 +2,6 @@
  * Warnings, in etcd's format, for commands, reads and calls that exceed the configured durations.
  */
 @NullMarked
-package io.metastore.server.diagnostics.slowlog;
+package io.metastore.server.metrics.slowlog;
 
 import org.jspecify.annotations.NullMarked;

@@ -5,6 +5,7 @@ import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
+import io.metastore.server.files.FileTrees;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
@@ -77,8 +78,8 @@ final class MemberRestore {
         try {
             Files.createDirectories(work);
             DataDirectory.force(settings.dataDir());
-            StagedMember.delete(work.resolve("member")); // left by an interrupted restore
-            StagedMember.delete(work.resolve("source"));
+            FileTrees.delete(work.resolve("member")); // left by an interrupted restore
+            FileTrees.delete(work.resolve("source"));
             snapshot = settings.source().snapshot(Files.createDirectory(work.resolve("source")));
             LOG.info("restoring snapshot path={} dataDir={}", snapshot, settings.dataDir());
             if (!settings.skipHashCheck()) {
@@ -89,12 +90,12 @@ final class MemberRestore {
                 staged.write(file, identity(members), members, settings.bumpRevision(), progress);
             }
             Files.move(work.resolve("member"), settings.dataDir().resolve("member"), StandardCopyOption.ATOMIC_MOVE);
-            StagedMember.delete(work);
+            FileTrees.delete(work);
             DataDirectory.force(settings.dataDir());
         } catch (IOException | StartException | RuntimeException failure) {
             staged.discard();
             if (!retry) { // after a failed retry the interrupted restore is still incomplete
-                StagedMember.delete(work);
+                FileTrees.delete(work);
             }
             if (!walDirExisted) {
                 Files.deleteIfExists(settings.walDir().orElseThrow());

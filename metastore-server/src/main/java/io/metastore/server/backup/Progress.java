@@ -37,7 +37,7 @@ public final class Progress {
         return new Progress(null);
     }
 
-    static Progress inLog() {
+    public static Progress inLog() {
         Progress progress = new Progress(null);
         progress.log = LoggerFactory.getLogger(Progress.class);
         return progress;

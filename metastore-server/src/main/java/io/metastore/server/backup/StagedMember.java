@@ -4,6 +4,7 @@ import io.metastore.raft.RaftSeed;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
+import io.metastore.server.files.FileTrees;
 import io.metastore.server.replication.Applier;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
@@ -14,12 +15,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /** Builds a member directory from an etcd database in a staging directory, ready to be renamed into the data directory. */
-final class StagedMember {
+public final class StagedMember {
     /** The initial Raft term. etcdutl's restore writes one log entry per member with this term. */
     private static final long TERM = 1;
 
@@ -27,14 +27,14 @@ final class StagedMember {
     private final Path dataDir;
     private final Optional<Path> walDir;
 
-    StagedMember(Path staging, Path dataDir, Optional<Path> walDir) {
+    public StagedMember(Path staging, Path dataDir, Optional<Path> walDir) {
         this.staging = staging;
         this.dataDir = dataDir;
         // A WAL directory inside the member directory means the default location.
         this.walDir = walDir.filter(dir -> !DataDirectory.isWithin(dir, dataDir.resolve("member")));
     }
 
-    void write(BoltFile file, Identity identity, List<Member> members, long bumpRevision, Progress progress)
+    public void write(BoltFile file, Identity identity, List<Member> members, long bumpRevision, Progress progress)
             throws IOException, StartException {
         List<Long> voters = members.stream()
                 .filter(member -> !member.learner())
@@ -73,25 +73,14 @@ final class StagedMember {
     }
 
     /** Deletes the files of a failed or interrupted attempt, including its log in the WAL directory. */
-    void discard() throws IOException {
+    public void discard() throws IOException {
         Path link = staging.resolve("member/raft/log");
         if (Files.isSymbolicLink(link)) {
             Path log = finalRaftDir().resolve(Files.readSymbolicLink(link)).normalize();
             if (Files.isDirectory(log)) {
-                delete(log);
+                FileTrees.delete(log);
             }
         }
-        delete(staging.resolve("member"));
-    }
-
-    static void delete(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (var files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+        FileTrees.delete(staging.resolve("member"));
     }
 }

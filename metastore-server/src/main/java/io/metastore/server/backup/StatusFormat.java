@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** How {@code etcdutl} prints a snapshot status or a hash (etcd: etcdutl/printer*.go). */
-enum StatusFormat {
+public enum StatusFormat {
     SIMPLE {
         @Override
         String print(SnapshotStatus status) {
@@ -50,7 +50,7 @@ enum StatusFormat {
 
     abstract String print(SnapshotStatus status);
 
-    String print(KvHash hash) {
+    public String print(KvHash hash) {
         String value = Integer.toUnsignedString(hash.hash());
         String revision = Long.toString(hash.hashRevision());
         String compacted = Long.toString(hash.compactRevision());
@@ -88,7 +88,7 @@ enum StatusFormat {
                         top.toString().replace('┬', '┴'));
     }
 
-    static Optional<StatusFormat> named(String name) {
+    public static Optional<StatusFormat> named(String name) {
         return Arrays.stream(values())
                 .filter(format -> format.name().toLowerCase(Locale.ROOT).equals(name))
                 .findFirst();

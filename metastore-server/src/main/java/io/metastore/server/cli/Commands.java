@@ -1,7 +1,6 @@
 package io.metastore.server.cli;
 
 import io.metastore.internal.tls.DefaultCas;
-import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Arguments;

@@ -2,9 +2,9 @@ package io.metastore.server.docs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.backup.continuous.BackupCommand;
+import io.metastore.server.cli.OfflineCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;

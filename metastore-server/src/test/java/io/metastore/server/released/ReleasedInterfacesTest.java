@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.io.Resources;
 import io.metastore.server.MetaStoreServer;
-import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.backup.continuous.BackupCommand;
+import io.metastore.server.cli.OfflineCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;

@@ -1,11 +1,11 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.server.backup.EtcdMemberChange.Kind;
+import io.metastore.server.etcdimport.EtcdMemberChange.Kind;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.util.List;

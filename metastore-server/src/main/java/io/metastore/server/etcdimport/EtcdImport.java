@@ -1,9 +1,12 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import io.metastore.raft.DirectoryLock;
+import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.StagedMember;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.StartException;
+import io.metastore.server.files.FileTrees;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.EngineException;
 import java.io.IOException;
@@ -30,7 +33,7 @@ public final class EtcdImport {
     private final Path staging;
     private final Progress progress = Progress.inLog();
 
-    EtcdImport(Path dataDir, Optional<Path> walDir) {
+    public EtcdImport(Path dataDir, Optional<Path> walDir) {
         this.dataDir = dataDir;
         this.walDir = walDir;
         this.member = dataDir.resolve("member");
@@ -65,7 +68,7 @@ public final class EtcdImport {
     }
 
     /** Runs the checks of an import and writes nothing. */
-    ImportCheck.Result check() throws IOException {
+    public ImportCheck.Result check() throws IOException {
         if (!DataDirectory.belongsToEtcd(dataDir)) {
             throw new IOException(dataDir + " is not an etcd data directory");
         }
@@ -102,7 +105,7 @@ public final class EtcdImport {
             } finally {
                 if (!isBetweenRenames()) {
                     staged.discard();
-                    StagedMember.delete(staging);
+                    FileTrees.delete(staging);
                 }
             }
         }

@@ -1,4 +1,4 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

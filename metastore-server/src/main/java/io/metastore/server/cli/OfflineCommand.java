@@ -1,10 +1,16 @@
-package io.metastore.server.backup;
+package io.metastore.server.cli;
 
 import io.metastore.api.EtcdException;
+import io.metastore.server.backup.OfflineBudget;
+import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.StatusFormat;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
+import io.metastore.server.etcdimport.EtcdImport;
+import io.metastore.server.etcdimport.ImportCheck;
+import io.metastore.server.files.FileTrees;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.EngineException;
@@ -129,7 +135,7 @@ public final class OfflineCommand {
             progress.end();
             withState(engine, action);
         } finally {
-            StagedMember.delete(scratch);
+            FileTrees.delete(scratch);
         }
     }
 

@@ -1,10 +1,11 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.metastore.api.rpc.User;
+import io.metastore.server.backup.Progress;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
 import io.metastore.storage.cluster.ClusterVersion;

@@ -1,4 +1,4 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import static java.util.stream.Collectors.toSet;
 

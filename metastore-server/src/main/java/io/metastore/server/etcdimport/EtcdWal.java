@@ -1,4 +1,4 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;

@@ -1,4 +1,4 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import io.metastore.storage.cluster.Member;
 

@@ -1,4 +1,4 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;

@@ -1,7 +1,8 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import io.metastore.server.backup.Progress;
 import io.metastore.server.data.Identity;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
@@ -19,7 +20,7 @@ import java.util.TreeMap;
  * in a quorum's WALs, so a quorum of members that pass this check with equal data has all of them. The new cluster ID is a
  * hash of that data: members that imported different data reject each other's connections.
  */
-final class ImportCheck implements EtcdWal.Visitor {
+public final class ImportCheck implements EtcdWal.Visitor {
     static final String REMEDY = "If a quorum already serves on MetaStore, remove this member and add it again with an"
             + " empty data directory. Otherwise roll back any imported member (replace its directory member by "
             + EtcdImport.ORIGINAL + "), start etcd on all members, stop the clients, put one key, stop all members with"
@@ -42,7 +43,7 @@ final class ImportCheck implements EtcdWal.Visitor {
     private long firstUnapplied = NONE;
     private boolean hasV2Keys;
 
-    record Result(Identity identity, List<Member> members) {}
+    public record Result(Identity identity, List<Member> members) {}
 
     private ImportCheck(EtcdDatabase database) {
         this.database = database;

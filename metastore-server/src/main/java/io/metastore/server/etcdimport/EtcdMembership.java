@@ -1,6 +1,6 @@
-package io.metastore.server.backup;
+package io.metastore.server.etcdimport;
 
-import io.metastore.server.backup.EtcdMemberChange.Kind;
+import io.metastore.server.etcdimport.EtcdMemberChange.Kind;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,8 +1,11 @@
 package io.metastore.server.audit;
 
+import io.grpc.Status;
 import io.metastore.server.config.AuditConfig;
 import io.metastore.server.files.RotatingFile;
-import io.netty.util.concurrent.FastThreadLocal;
+import io.metastore.server.grpc.interceptor.CallObserver;
+import io.metastore.server.grpc.interceptor.CallRecord;
+import io.metastore.server.metrics.Metrics;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -11,28 +14,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes one JSON line per request to a file, on a dedicated thread. The serving thread only
- * buffers the fields while it has them at hand. Records that do not fit or cannot be written are
- * dropped and counted, and a later line reports the count.
+ * Writes one JSON line per request to a file. The serving thread formats and queues the line, and a dedicated thread
+ * writes it. Lines that do not fit or cannot be written are dropped and counted, and a later line reports the count.
  * <p>The file is not fsynced, so a power failure can lose recent lines.
  */
-public final class AuditLog implements AutoCloseable {
+public final class AuditLog implements CallObserver, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
     /**
@@ -42,27 +36,17 @@ public final class AuditLog implements AutoCloseable {
      */
     private static final long POLL_NANOS = Duration.ofMillis(50).toNanos();
 
-    /** The most lines in one batch: about one polling interval at full load. */
-    private static final int LINES_PER_WRITE = 20_000;
-
-    /** Large enough for the encoded audit record of a typical call. */
-    private static final int ONE_CALL_BYTES = 256;
+    /** The size of one write, rounded up to whole lines. A failed write loses that much. */
+    static final int BATCH_BYTES = 16 << 10;
 
     private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long CLOSE_MILLIS = 2_000;
 
     private final Target target;
-    private final InstantSource clock;
-    private final Supplier<@Nullable Executor> endOfTurn;
-    /** Set only on event loop threads. */
-    private final FastThreadLocal<EndedCalls> turns = new FastThreadLocal<>();
-
-    private final AuditPages pages;
+    private final LineQueue queue;
     private final LongAdder lost = new LongAdder();
     private final LongAdder written = new LongAdder();
     private final Thread thread;
-    /** The offset from {@link System#nanoTime} to epoch nanoseconds. The writer refreshes it at each poll. */
-    private volatile long nanosAtZero;
 
     private volatile boolean stopping;
     private volatile @Nullable IOException failure;
@@ -70,8 +54,7 @@ public final class AuditLog implements AutoCloseable {
     private boolean toPipe;
 
     // Confined to the writer thread.
-    private final Deque<AuditPage> collected = new ArrayDeque<>();
-    private @Nullable AuditLines out;
+    private @Nullable OutputStream out;
     private boolean mayEndInPartialLine;
     private long lostNotedInFile;
     private long retryAt;
@@ -84,34 +67,24 @@ public final class AuditLog implements AutoCloseable {
         OutputStream open() throws IOException;
     }
 
-    AuditLog(
-            Target target,
-            InstantSource clock,
-            ThreadFactory threads,
-            Supplier<@Nullable Executor> endOfTurn,
-            long bufferBytes) {
-        this.endOfTurn = endOfTurn;
+    AuditLog(Target target, ThreadFactory threads, long bufferBytes) {
         this.target = target;
-        this.pages = new AuditPages(bufferBytes, this::wakeWriter);
-        this.clock = clock;
+        this.queue = new LineQueue(bufferBytes, this::wakeWriter);
         this.thread = threads.newThread(this::run);
-        readClock();
     }
 
     /**
      * Starts the writer.
-     * @param endOfTurn supplies an executor that runs tasks at the end of the current event loop
-     * iteration, or null outside an event loop
-     * @param bufferBytes memory limit for records that wait for the writer
+     * @param bufferBytes memory limit for lines that wait for the writer
      * @throws IOException if the file cannot be written or rotated
      */
     public static AuditLog start(
-            AuditConfig config, ThreadFactory threads, Supplier<@Nullable Executor> endOfTurn, long bufferBytes)
+            AuditConfig config, ThreadFactory threads, long bufferBytes)
             throws IOException {
         Path file = config.file().toAbsolutePath();
         Target target = () -> RotatingFile.open(file, config.rotation());
-        AuditLog log = new AuditLog(target, InstantSource.system(), threads, endOfTurn, bufferBytes);
-        log.out = new AuditLines(openFirst(file, target));
+        AuditLog log = new AuditLog(target, threads, bufferBytes);
+        log.out = openFirst(file, target);
         log.toPipe = !Files.isRegularFile(file);
         log.mayEndInPartialLine = !log.toPipe && endsWithinALine(file);
         log.thread.start();
@@ -146,63 +119,24 @@ public final class AuditLog implements AutoCloseable {
         return this;
     }
 
-    /**
-     * Creates the record of a new call.
-     */
-    public AuditRecord begin(String method, Origin origin) {
-        return new AuditRecord(this, method, origin, now());
-    }
-
-    /** Returns {@link System#nanoTime}. An event loop reuses one reading for a batch of calls. */
-    long now() {
-        EndedCalls turn = turn();
-        return turn == null ? System.nanoTime() : turn.now();
-    }
-
-    /**
-     * Queues a completed call for the writer; an event loop does so at the end of its iteration. Thread-safe; never
-     * blocks.
-     */
-    void add(AuditRecord record) {
-        EndedCalls turn = turn();
+    @Override
+    public void completed(CallRecord call, Status.Code result) {
         try {
-            if (turn == null) {
-                addAlone(record);
-            } else {
-                turn.add(record);
+            if (!queue.offer(AuditLine.of(call, result))) {
+                lost.increment();
             }
         } catch (RuntimeException unwritable) {
-            LOG.debug("audit record of {} cannot be written", record.method, unwritable);
+            failure = new IOException("cannot format the line of " + call.method(), unwritable);
             lost.increment();
         }
     }
 
-    private void addAlone(AuditRecord record) {
-        AuditNotes notes = new AuditNotes(ONE_CALL_BYTES);
-        notes.add(record);
-        keep(notes, System.nanoTime());
-    }
-
-    /** Returns the current event loop's batch of calls; null on other threads. */
-    private @Nullable EndedCalls turn() {
-        EndedCalls known = turns.getIfExists();
-        if (known != null) {
-            return known;
-        }
-        Executor end = endOfTurn.get();
-        if (end == null) {
-            return null;
-        }
-        EndedCalls first = new EndedCalls(end, this::keep);
-        turns.set(first);
-        return first;
-    }
-
-    /** An event loop sends its responses at the end of an iteration, so the calls share one end time. */
-    private void keep(AuditNotes notes, long endNanos) {
-        if (!pages.add(notes, endNanos, nanosAtZero)) {
-            lost.add(notes.count());
-        }
+    public void registerMetrics(Metrics metrics) {
+        metrics.counter(
+                "metastore_audit_lost_total",
+                "Audit log lines dropped because the buffer was full or a write failed.",
+                this::lostLines);
+        metrics.counter("metastore_audit_written_total", "Lines written to the audit log.", this::writtenLines);
     }
 
     private void wakeWriter() {
@@ -212,11 +146,11 @@ public final class AuditLog implements AutoCloseable {
     /**
      * The number of lines dropped because of a full buffer or a write error.
      */
-    public long lostLines() {
+    long lostLines() {
         return lost.sum();
     }
 
-    public long writtenLines() {
+    long writtenLines() {
         return written.sum();
     }
 
@@ -233,96 +167,57 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** Sleeps after every poll, not only after an empty one: under load a line or two is always pending. */
     private void run() {
         while (!stopping) {
-            writeAll();
+            writeQueued();
             LockSupport.parkNanos(POLL_NANOS);
         }
-        while (writeAll()) {}
+        writeQueued();
         closeTarget();
     }
 
-    /** Writes all pending lines. Returns false if there are none or they cannot be written. */
-    private boolean writeAll() {
-        if (isPausing()) {
-            return false;
+    /** Stops after a partial batch, not only at an empty queue: under load a line or two is always pending. */
+    private void writeQueued() {
+        while (!isPausing() && (!queue.isEmpty() || lost.sum() > lostNotedInFile)) {
+            LineBuffer batch = new LineBuffer(BATCH_BYTES + BATCH_BYTES / 8);
+            write(batch, queue.drainTo(batch, BATCH_BYTES));
+            if (batch.size() < BATCH_BYTES) {
+                return;
+            }
         }
-        readClock();
-        pages.collect(collected);
-        boolean any = false;
-        while (!isPausing() && writeNext()) {
-            any = true;
-        }
-        return any;
     }
 
-    /** Whether the writer is backing off after a failure. New records are buffered meanwhile, if they fit. */
+    /** Whether the writer is backing off after a failure. New lines are queued meanwhile, if they fit. */
     private boolean isPausing() {
         return retryAt != 0 && System.nanoTime() - retryAt < 0;
     }
 
-    /** Reports any dropped lines, then writes the next pages. Returns false if there was nothing to write. */
-    private boolean writeNext() {
-        long lostNow = lost.sum();
-        // After a failure, try one page: another failure then loses as few lines as possible.
-        List<AuditPage> next = nextPages(retryAt != 0 ? 1 : LINES_PER_WRITE);
-        if (next.isEmpty() && lostNow == lostNotedInFile) {
-            return false;
-        }
-        write(next, lostNow);
-        return true;
-    }
-
-    /** Takes pages until they hold this many lines or none is left. */
-    private List<AuditPage> nextPages(int lines) {
-        List<AuditPage> next = new ArrayList<>();
-        int taken = 0;
-        while (taken < lines && !collected.isEmpty()) {
-            AuditPage page = collected.remove();
-            next.add(page);
-            taken += page.count();
-        }
-        return next;
-    }
-
-    private void write(List<AuditPage> next, long lostNow) {
-        int count = next.stream().mapToInt(AuditPage::count).sum();
+    /** Reports any dropped lines, then writes the batch. */
+    private void write(LineBuffer batch, int lines) {
         try {
-            AuditLines lines = out;
-            if (lines == null) {
-                lines = new AuditLines(target.open());
-                out = lines;
+            if (out == null) {
+                out = target.open();
             }
             if (mayEndInPartialLine) {
-                lines.endCutLine();
+                out.write('\n');
             }
+            long lostNow = lost.sum();
             if (lostNow > lostNotedInFile) {
-                lines.lost(lostNow - lostNotedInFile, nanosAtZero + System.nanoTime());
-                lines.flush();
+                out.write(AuditLine.ofLost(lostNow - lostNotedInFile, Instant.now()));
                 lostNotedInFile = lostNow;
             }
-            for (AuditPage page : next) {
-                page.writeTo(lines);
-            }
-            lines.flush();
-            written.add(count);
+            out.write(batch.array(), 0, batch.size());
+            out.flush();
+            written.add(lines);
             mayEndInPartialLine = false;
             retryAt = 0;
         } catch (IOException | RuntimeException failed) {
             failure = failed instanceof IOException io ? io : new IOException(failed);
-            lost.add(count); // some may have reached the file
+            lost.add(lines); // some may have reached the file
             mayEndInPartialLine = out != null || mayEndInPartialLine;
             retryAt = System.nanoTime() + RETRY_NANOS;
             closeTarget();
-        } finally {
-            next.forEach(pages::free);
         }
-    }
-
-    private void readClock() {
-        Instant now = clock.instant();
-        nanosAtZero = TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano() - System.nanoTime();
     }
 
     private void closeTarget() {

@@ -40,7 +40,6 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The audited fields of a request: keys, names and IDs. This is an allowlist, so values, passwords
@@ -52,9 +51,6 @@ final class RequestDetail {
     /** The most ranges logged per transaction. Reads and writes count separately, so neither can hide the other. */
     static final int MAX_RANGES = 256;
 
-    /** The JSON that precedes the first key of any request other than a transaction. */
-    static final String FIRST_KEY = ",\"keys\":[{\"key\":";
-
     private final LineBuffer line;
     private int ranges;
     private int reads;
@@ -62,19 +58,6 @@ final class RequestDetail {
 
     RequestDetail(LineBuffer line) {
         this.line = line;
-    }
-
-    /** Returns the key of a get or put if {@link #write} would log only that key, untruncated; otherwise null. */
-    static @Nullable ByteString soleKey(@Nullable MessageLite request) {
-        ByteString key;
-        if (request instanceof RangeRequest get && get.getRangeEnd().isEmpty()) {
-            key = get.getKey();
-        } else if (request instanceof PutRequest put && put.getLease() == 0) {
-            key = put.getKey();
-        } else {
-            return null;
-        }
-        return key.size() <= MAX_KEY_BYTES ? key : null;
     }
 
     void write(MessageLite request) {
@@ -261,7 +244,7 @@ final class RequestDetail {
     private void range(String operation, ByteString key, ByteString end) {
         ranges++;
         if (operation.isEmpty()) {
-            line.raw(ranges == 1 ? FIRST_KEY : ",{\"key\":");
+            line.raw(ranges == 1 ? ",\"keys\":[{\"key\":" : ",{\"key\":");
         } else {
             line.raw(ranges == 1 ? ",\"keys\":[{\"op\":\"" : ",{\"op\":\"")
                     .raw(operation)

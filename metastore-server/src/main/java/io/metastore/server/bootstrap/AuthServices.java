@@ -11,8 +11,6 @@ import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.interceptor.Auditor;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
-import io.metastore.server.metrics.binder.MemberMetrics;
-import io.metastore.server.replication.LoopContext;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,7 +22,6 @@ record AuthServices(
         Tokens tokens,
         Access access,
         Passwords passwords,
-        @Nullable AuditLog audit,
         @Nullable Auditor auditor) {
     private static final Duration AUDIT_REPORT = Duration.ofMinutes(1);
     /** The number of passwords that one thread can verify at the default cost before their clients time out. */
@@ -41,15 +38,14 @@ record AuthServices(
             audit = closer.register(AuditLog.start(
                     config.audit().get(),
                     threads.factory("audit"),
-                    LoopContext::endOfTurn,
                     MemoryBudget.of(config).auditBytes()));
-            MemberMetrics.audit(metrics, audit);
+            audit.registerMetrics(metrics);
             threads.repeat(AUDIT_REPORT, audit::report);
         }
         Passwords passwords = new Passwords(
                 config.auth().bcryptCost(),
                 threads.pool("bcrypt", Math.max(1, MemoryBudget.of(config).cores() / 2), BCRYPT_QUEUE));
-        return new AuthServices(tokens, access, passwords, audit, audit == null ? null : new Auditor(audit, access));
+        return new AuthServices(tokens, access, passwords, audit == null ? null : new Auditor(audit, access));
     }
 
     private static Tokens tokens(ServerConfig config) throws StartException {

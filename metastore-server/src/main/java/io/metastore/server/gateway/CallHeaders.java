@@ -2,7 +2,7 @@ package io.metastore.server.gateway;
 
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
-import io.metastore.server.audit.Origin;
+import io.metastore.server.transport.CallOrigin;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.net.SocketAddress;
@@ -63,7 +63,7 @@ record CallHeaders(Metadata metadata, CallOptions options) {
 
     /** Adds the original client to the call's metadata. */
     CallHeaders from(SocketAddress client, String via) {
-        Origin.tell(metadata, client, via);
+        CallOrigin.tell(metadata, client, via);
         return this;
     }
 

@@ -106,7 +106,7 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
         return (int) Math.min(Integer.MAX_VALUE, Math.max(1024, heapBytes / (32 << 10)));
     }
 
-    /** Audit records that wait for the disk. 32 MiB hold one second at 200,000 calls per second. */
+    /** Audit lines that wait for the disk. */
     public long auditBytes() {
         return Math.min(32 * MIB, heapBytes / 16);
     }

@@ -1,7 +1,6 @@
 package io.metastore.server.replication;
 
 import io.netty.channel.EventLoop;
-import io.netty.channel.SingleThreadEventLoop;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -18,39 +17,26 @@ public final class LoopContext implements Executor {
     private static final ThreadLocal<@Nullable LoopContext> CURRENT = new ThreadLocal<>();
 
     private final Executor executor;
-    private final Executor endOfTurn;
 
-    private LoopContext(Executor executor, Executor endOfTurn) {
+    private LoopContext(Executor executor) {
         this.executor = executor;
-        this.endOfTurn = endOfTurn;
     }
 
     /** The context of an event loop; the loop's thread finds it by {@link #current()} from its next task on. */
     public static LoopContext of(EventLoop loop) {
-        Executor endOfTurn =
-                loop instanceof SingleThreadEventLoop single ? single::executeAfterEventLoopIteration : loop;
-        LoopContext context = new LoopContext(loop, endOfTurn);
+        LoopContext context = new LoopContext(loop);
         loop.execute(() -> CURRENT.set(context));
         return context;
     }
 
     /** The context of callers that have no event loop. */
     public static LoopContext shared(Executor executor) {
-        return new LoopContext(executor, executor);
+        return new LoopContext(executor);
     }
 
     /** The context of the calling thread, if that is an event loop of a running server. */
     public static @Nullable LoopContext current() {
         return CURRENT.get();
-    }
-
-    /**
-     * An executor that runs tasks at the end of the current event loop iteration, after other work such as sending
-     * responses. Null without a {@link #current} context.
-     */
-    public static @Nullable Executor endOfTurn() {
-        LoopContext current = CURRENT.get();
-        return current == null ? null : current.endOfTurn;
     }
 
     /** Runs the task on this context's thread, after what is already waiting there; never blocks. */

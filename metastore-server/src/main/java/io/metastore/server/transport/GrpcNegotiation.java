@@ -5,7 +5,6 @@ import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.metastore.server.admission.HttpAdmission;
-import io.metastore.server.audit.Origin;
 import io.metastore.server.scheduler.ClientConnection;
 import io.metastore.server.scheduler.WriteTurns;
 import io.netty.channel.Channel;
@@ -68,7 +67,7 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
         Attributes.Builder attributes = Attributes.newBuilder()
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
-                .set(Origin.OF_CONNECTION, Origin.ofConnection(channel.remoteAddress(), commonName))
+                .set(CallOrigin.OF_CONNECTION, CallOrigin.ofConnection(channel.remoteAddress(), commonName))
                 .set(ClientConnection.KEY, new ClientConnection(channel.eventLoop()))
                 .set(ConnectionBuffers.OF_CONNECTION, ConnectionBuffers.install(channel));
         if (session != null) {

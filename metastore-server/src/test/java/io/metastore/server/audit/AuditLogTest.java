@@ -12,7 +12,9 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.config.AuditConfig;
 import io.metastore.server.config.LogRotation;
+import io.metastore.server.grpc.interceptor.CallRecord;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.transport.CallOrigin;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,18 +24,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -45,10 +41,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the audit log when its disk blocks or fails. */
 @Timeout(60)
 class AuditLogTest {
-    /** The audit lines per second of a member under full load. */
-    private static final int LINES_PER_SECOND = 200_000;
+    /** The queue holds at least this many typical lines. */
+    private static final int QUEUED_LINES = 120_000;
 
-    private static final int OVERFLOWING_LINES = 3 * LINES_PER_SECOND / 2;
+    private static final int OVERFLOWING_LINES = 2 * QUEUED_LINES;
     /** Makes a record as large as one with a client address and a typical key. */
     private static final String LONG_KEY = "k".repeat(30);
 
@@ -67,12 +63,12 @@ class AuditLogTest {
     }
 
     private AuditLog log(AuditLog.Target target) {
-        return new AuditLog(target, InstantSource.system(), this::thread, () -> null, 32 << 20).start();
+        return new AuditLog(target, this::thread, 32 << 20).start();
     }
 
     private AuditLog log(Path file, long maxBytes, int maxFiles) throws IOException {
         LogRotation rotation = new LogRotation(maxBytes, 0, maxFiles, false, false);
-        return AuditLog.start(new AuditConfig(file, rotation), this::thread, () -> null, 32 << 20);
+        return AuditLog.start(new AuditConfig(file, rotation), this::thread, 32 << 20);
     }
 
     private static void put(AuditLog log, String key) {
@@ -80,7 +76,7 @@ class AuditLogTest {
     }
 
     private static void put(AuditLog log, PutRequest request) {
-        log.begin("etcdserverpb.KV/Put", Origin.ofConnection(null, null))
+        new CallRecord(log, "etcdserverpb.KV/Put", CallOrigin.ofConnection(null, null))
                 .request(request)
                 .end(Status.Code.OK);
     }
@@ -126,7 +122,7 @@ class AuditLogTest {
                 put(log, LONG_KEY + i); // returns although the disk is blocked
             }
             long lost = log.lostLines();
-            assertThat(lost).isPositive().isLessThan(OVERFLOWING_LINES - LINES_PER_SECOND);
+            assertThat(lost).isPositive().isLessThan(OVERFLOWING_LINES - QUEUED_LINES);
 
             disk.free.countDown();
             Eventually.await(
@@ -174,7 +170,7 @@ class AuditLogTest {
             put(log, "first");
             disk.reached.await();
             for (int i = 0; i < count; i++) {
-                log.begin("etcdserverpb.KV/Txn", Origin.ofConnection(null, null))
+                new CallRecord(log, "etcdserverpb.KV/Txn", CallOrigin.ofConnection(null, null))
                         .request(large)
                         .end(Status.Code.OK);
             }
@@ -199,7 +195,7 @@ class AuditLogTest {
                 .build();
         try (AuditLog log = log(directory.resolve("audit.log"), 1 << 30, 0)) {
             for (int i = 0; i < 300; i++) {
-                log.begin("etcdserverpb.Auth/Authenticate", Origin.ofConnection(null, null))
+                new CallRecord(log, "etcdserverpb.Auth/Authenticate", CallOrigin.ofConnection(null, null))
                         .request(longName)
                         .end(Status.Code.INVALID_ARGUMENT);
                 for (int j = 0; j < 20; j++) {
@@ -270,12 +266,6 @@ class AuditLogTest {
         assertKeysInOrder(written.subList(1, written.size()), 2);
     }
 
-    /** Returns a log whose calls complete on this thread. The test runs the event loop's tasks. */
-    private AuditLog logOnLoop(Path file, Executor loop) throws IOException {
-        AuditConfig config = new AuditConfig(file, new LogRotation(1 << 30, 0, 0, false, false));
-        return AuditLog.start(config, this::thread, () -> loop, 32 << 20);
-    }
-
     private static void assertKeysInOrder(List<String> written, int count) {
         assertThat(written).hasSize(count);
         for (int i = 0; i < count; i++) {
@@ -284,80 +274,17 @@ class AuditLogTest {
     }
 
     @Test
-    void eventLoopSubmitsRecordsAtTheEndOfItsIteration() throws Exception {
+    @SuppressWarnings("NullAway") // the null user makes the record invalid
+    void recordThatCannotBeFormattedIsCountedAndSparesTheOthers() throws Exception {
         Path file = directory.resolve("audit.log");
-        Queue<Runnable> tasks = new ArrayDeque<>();
-        int callCount = EndedCalls.MAX_CALLS * 50; // more than fits in a buffer page
-        int calls = callCount + 3;
-        try (AuditLog log = logOnLoop(file, tasks::add)) {
-            Origin client = Origin.ofConnection(null, null);
-            for (int i = 0; i < calls; i++) {
-                log.begin("etcdserverpb.KV/Put", client)
-                        .request(PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("k" + i))
-                                .build())
-                        .end(Status.Code.OK);
-            }
-            Eventually.await(
-                    TIMEOUT,
-                    () -> "lines are written during a long event loop iteration",
-                    () -> log.writtenLines() == callCount);
-            while (!tasks.isEmpty()) {
-                tasks.remove().run();
-            }
-            put(log, "k" + calls);
-            assertThat(tasks)
-                    .as("the next event loop iteration also schedules a task")
-                    .hasSize(1);
-            tasks.remove().run();
-        }
-        assertKeysInOrder(Files.readAllLines(file), calls + 1);
-    }
-
-    @Test
-    void callsInOneEventLoopIterationShareATimestamp() throws Exception {
-        Path file = directory.resolve("audit.log");
-        Queue<Runnable> tasks = new ArrayDeque<>();
-        try (AuditLog log = logOnLoop(file, tasks::add)) {
-            for (int turn = 0; turn < 2; turn++) {
-                for (int call = 0; call < 2; call++) {
-                    put(log, "k" + call);
-                    long now = System.nanoTime();
-                    Eventually.await(TIMEOUT, () -> "time passes", () -> System.nanoTime() - now > 1_000_000);
-                }
-                while (!tasks.isEmpty()) {
-                    tasks.remove().run();
-                }
-            }
-        }
-        List<String> times = Files.readAllLines(file).stream()
-                .map(line -> line.substring(0, line.indexOf(',')))
-                .toList();
-        assertThat(times).hasSize(4);
-        assertThat(times.get(1)).isEqualTo(times.get(0));
-        assertThat(times.get(2))
-                .as("timestamp in the next event loop iteration")
-                .isNotEqualTo(times.get(0));
-        assertThat(times.get(3)).isEqualTo(times.get(2));
-    }
-
-    @Test
-    void noLineIsLostWhenItsEventLoopStops() throws Exception {
-        Path file = directory.resolve("audit.log");
-        AtomicBoolean over = new AtomicBoolean();
-        Executor loop = task -> {
-            if (over.get()) {
-                throw new RejectedExecutionException("event executor terminated");
-            }
-            task.run();
-        };
-        try (AuditLog log = logOnLoop(file, loop)) {
+        try (AuditLog log = log(file, 1 << 30, 0)) {
             put(log, "k0");
-            over.set(true);
+            new CallRecord(log, "m", CallOrigin.ofConnection(null, null)).user(null).end(Status.Code.OK);
             put(log, "k1");
-            put(log, "k2");
         }
-        assertKeysInOrder(Files.readAllLines(file), 3);
+        List<String> lines = new ArrayList<>(Files.readAllLines(file));
+        assertThat(lines.removeIf(line -> line.endsWith(",\"lost\":1}"))).isTrue();
+        assertKeysInOrder(lines, 2);
     }
 
     @Test
@@ -366,7 +293,7 @@ class AuditLogTest {
         int lines = 100;
         try (AuditLog log = log(file, 1 << 30, 0)) {
             for (int i = 0; i < lines; i++) {
-                log.begin("etcdserverpb.KV/Range", Origin.ofConnection(null, null))
+                new CallRecord(log, "etcdserverpb.KV/Range", CallOrigin.ofConnection(null, null))
                         .revision(i / 3)
                         .end(Status.Code.OK);
             }
@@ -381,15 +308,13 @@ class AuditLogTest {
     @Test
     void eachLineHasItsOwnResult() throws Exception {
         Path file = directory.resolve("audit.log");
-        Queue<Runnable> tasks = new ArrayDeque<>();
         List<Status.Code> results = List.of(Status.Code.OK, Status.Code.OK, Status.Code.NOT_FOUND, Status.Code.OK);
-        try (AuditLog log = logOnLoop(file, tasks::add)) {
+        try (AuditLog log = log(file, 1 << 30, 0)) {
             for (Status.Code result : results) {
-                log.begin("etcdserverpb.KV/Range", Origin.ofConnection(null, null))
+                new CallRecord(log, "etcdserverpb.KV/Range", CallOrigin.ofConnection(null, null))
                         .revision(7)
                         .end(result);
             }
-            tasks.remove().run();
         }
         assertThat(Files.readAllLines(file).stream().map(line -> line.substring(line.indexOf("\"code\""))))
                 .containsExactly("\"code\":\"OK\"}", "\"code\":\"OK\"}", "\"code\":\"NotFound\"}", "\"code\":\"OK\"}");
@@ -418,8 +343,8 @@ class AuditLogTest {
     }
 
     @Test
-    void linesThatAreWrittenTogetherAreLostTogether() throws Exception {
-        int lines = 2_000; // fills several buffer pages
+    void failedWriteLosesOnlyItsBatch() throws Exception {
+        int lines = 2_000; // fills several batches
         AtomicInteger failures = new AtomicInteger();
         OutputStream full = new ByteArrayOutputStream() {
             @Override
@@ -430,21 +355,21 @@ class AuditLogTest {
         };
         ByteArrayOutputStream taken = new ByteArrayOutputStream();
         AuditLog log = new AuditLog(
-                () -> failures.get() == 0 ? full : taken, InstantSource.system(), this::thread, () -> null, 32 << 20);
+                () -> failures.get() == 0 ? full : taken, this::thread, 32 << 20);
         for (int i = 0; i < lines; i++) {
             put(log, "k" + i);
         }
         try (log) {
             log.start();
-            Eventually.await(TIMEOUT, () -> "the lost lines are counted", () -> log.lostLines() == lines);
-            put(log, "there");
-            Eventually.await(TIMEOUT, () -> "logging resumes", () -> log.writtenLines() == 1);
+            Eventually.await(TIMEOUT, () -> "logging resumes", () -> log.writtenLines() + log.lostLines() == lines);
         }
         assertThat(failures).hasValue(1);
-        assertThat(taken.toString(StandardCharsets.UTF_8).strip().lines())
-                .satisfiesExactly(
-                        lost -> assertThat(lost).endsWith("\"lost\":" + lines + "}"),
-                        there -> assertThat(there).contains("\"key\":\"there\""));
+        long lost = log.lostLines();
+        assertThat(lost).isBetween(2L, AuditLog.BATCH_BYTES / 100L);
+        List<String> written = taken.toString(StandardCharsets.UTF_8).strip().lines().toList();
+        assertThat(written).hasSize(1 + lines - (int) lost);
+        assertThat(written.get(0)).endsWith("\"lost\":" + lost + "}");
+        assertThat(written.get(1)).contains("\"key\":\"k" + lost + "\"");
     }
 
     @Test

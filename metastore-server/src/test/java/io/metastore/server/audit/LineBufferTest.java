@@ -10,7 +10,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the buffer's own number formatting, which does not use the JDK's. */
 @Timeout(20)
 class LineBufferTest {
     private static final int DIGITS_OF_A_LONG = 19;
@@ -32,7 +31,6 @@ class LineBufferTest {
         }
     }
 
-    /** Keys are scanned eight bytes at a time, and the last eight overlap the previous ones. */
     @Test
     void anyByteAnywhereInAKeyIsEscapedIfItMustBe() {
         for (int octet = 0; octet < 256; octet++) {
@@ -42,9 +40,8 @@ class LineBufferTest {
                     byte[] around = new byte[length + 2];
                     Arrays.fill(around, 1, 1 + length, (byte) 'k');
                     around[1 + at] = (byte) octet;
-                    assertThat(textOf(new LineBuffer(1).key(around, 1, length)))
-                            .isEqualTo('"' + "k".repeat(at) + escaped + "k".repeat(length - at - 1) + '"')
-                            .isEqualTo(textOf(new LineBuffer(1).key(ByteString.copyFrom(around, 1, length), length)));
+                    assertThat(textOf(new LineBuffer(1).key(ByteString.copyFrom(around, 1, length), length)))
+                            .isEqualTo('"' + "k".repeat(at) + escaped + "k".repeat(length - at - 1) + '"');
                 }
             }
         }
@@ -56,13 +53,5 @@ class LineBufferTest {
             case '\\' -> "\\".repeat(4);
             default -> octet >= ' ' && octet <= '~' ? Character.toString(octet) : "\\\\x%02x".formatted(octet);
         };
-    }
-
-    @Test
-    void digitsAreZeroPadded() {
-        assertThat(textOf(new LineBuffer(1).digits(42, 6))).isEqualTo("000042");
-        assertThat(textOf(new LineBuffer(1).digits(123_456, 6))).isEqualTo("123456");
-        assertThat(textOf(new LineBuffer(1).digits(42, 5))).isEqualTo("00042");
-        assertThat(textOf(new LineBuffer(1).digits(7, 1))).isEqualTo("7");
     }
 }

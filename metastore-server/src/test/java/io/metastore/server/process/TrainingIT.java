@@ -50,7 +50,7 @@ class TrainingIT {
                 .hasSizeGreaterThan(500)
                 // The archive also includes classes that are loaded before the member starts.
                 .anyMatch(line -> line.contains(" io.metastore.server.logging.LogSetup "))
-                .anyMatch(line -> line.contains(" io.metastore.server.audit.AuditPages "));
+                .anyMatch(line -> line.contains(" io.metastore.server.audit.LineQueue "));
         assertThat(classesFromArchive(home, "watched", Failpoint.javaOption(directory)))
                 .as("with an agent")
                 .hasSizeGreaterThan(500);

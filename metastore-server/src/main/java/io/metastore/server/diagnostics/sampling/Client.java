@@ -1,6 +1,6 @@
 package io.metastore.server.diagnostics.sampling;
 
-import io.metastore.server.audit.Origin;
+import io.metastore.server.transport.CallOrigin;
 
 /**
  * The source of a request.
@@ -9,7 +9,7 @@ import io.metastore.server.audit.Origin;
  * @param user empty while auth is disabled
  */
 record Client(String address, String via, String user) {
-    static Client ofConnection(Origin origin, String user) {
+    static Client ofConnection(CallOrigin origin, String user) {
         return new Client(origin.remote(), origin.via(), user);
     }
 

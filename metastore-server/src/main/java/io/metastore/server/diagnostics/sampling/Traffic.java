@@ -4,9 +4,9 @@ import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
-import io.metastore.server.audit.Origin;
 import io.metastore.server.diagnostics.sampling.HeavyHitters.Count;
 import io.metastore.server.diagnostics.sampling.KeyUse.KeyOrRange;
+import io.metastore.server.transport.CallOrigin;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class Traffic {
      * The source of a request. Queried only for sampled requests.
      */
     public interface Caller {
-        Origin origin();
+        CallOrigin origin();
 
         /**
          * Empty for an anonymous caller.
@@ -44,7 +44,7 @@ public final class Traffic {
         String user();
     }
 
-    private record Sample(List<KeyUse> uses, Origin origin, String user) {}
+    private record Sample(List<KeyUse> uses, CallOrigin origin, String user) {}
 
     /**
      * The counters of one time window.

@@ -6,7 +6,7 @@ import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import io.metastore.server.audit.Origin;
+import io.metastore.server.transport.CallOrigin;
 import io.metastore.server.transport.GrpcNegotiation;
 import java.net.InetAddress;
 import java.util.Iterator;
@@ -98,7 +98,7 @@ public final class Credentials {
      */
     @Nullable
     InetAddress address() {
-        return Origin.of(connection, headers).ip();
+        return CallOrigin.of(connection, headers).ip();
     }
 
     /**

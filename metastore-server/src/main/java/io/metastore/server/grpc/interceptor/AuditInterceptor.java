@@ -13,9 +13,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.metastore.server.audit.AuditRecord;
-import io.metastore.server.audit.Origin;
 import io.metastore.server.grpc.auth.Credentials;
+import io.metastore.server.transport.CallOrigin;
 import java.util.function.Consumer;
 
 /**
@@ -49,10 +48,10 @@ public final class AuditInterceptor implements ServerInterceptor {
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         MethodDescriptor<Q, R> method = call.getMethodDescriptor();
-        AuditRecord record = auditor.begin(call, headers);
+        CallRecord record = auditor.begin(call, headers);
         auditor.identify(record, Credentials.of(call, headers));
         boolean staysOpen = method.getType() != MethodType.UNARY;
-        Origin origin = record.origin();
+        CallOrigin origin = record.origin();
         Context context = Context.current()
                 .withValue(ORIGIN, inner -> origin.tell(inner, String.valueOf(method.getServiceName())));
         return new AuditedListener<>(
@@ -62,10 +61,10 @@ public final class AuditInterceptor implements ServerInterceptor {
     }
 
     private static final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
-        private final AuditRecord record;
+        private final CallRecord record;
         private final boolean staysOpen;
 
-        AuditedCall(ServerCall<Q, R> call, AuditRecord record, boolean staysOpen) {
+        AuditedCall(ServerCall<Q, R> call, CallRecord record, boolean staysOpen) {
             super(call);
             this.record = record;
             this.staysOpen = staysOpen;
@@ -88,10 +87,10 @@ public final class AuditInterceptor implements ServerInterceptor {
 
     private static final class AuditedListener<Q>
             extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
-        private final AuditRecord record;
+        private final CallRecord record;
         private final boolean staysOpen;
 
-        AuditedListener(ServerCall.Listener<Q> next, AuditRecord record, boolean staysOpen) {
+        AuditedListener(ServerCall.Listener<Q> next, CallRecord record, boolean staysOpen) {
             super(next);
             this.record = record;
             this.staysOpen = staysOpen;

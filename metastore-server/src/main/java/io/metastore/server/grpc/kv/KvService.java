@@ -12,7 +12,6 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
-import io.metastore.server.audit.Origin;
 import io.metastore.server.data.SpaceAlarm;
 import io.metastore.server.diagnostics.sampling.Traffic;
 import io.metastore.server.grpc.auth.Access;
@@ -26,6 +25,7 @@ import io.metastore.server.replication.ClientWrites;
 import io.metastore.server.replication.OutcomeListener;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.ReadGate;
+import io.metastore.server.transport.CallOrigin;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.mvcc.Key;
@@ -342,7 +342,7 @@ public final class KvService {
     private Traffic.Caller callerOf(Answer answer) {
         return new Traffic.Caller() {
             @Override
-            public Origin origin() {
+            public CallOrigin origin() {
                 return answer.origin();
             }
 

@@ -11,11 +11,11 @@ import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.server.audit.AuditRecord;
 import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.auth.Credentials;
 import io.metastore.server.grpc.interceptor.Auditor;
 import io.metastore.server.grpc.interceptor.CallChecks;
+import io.metastore.server.grpc.interceptor.CallRecord;
 import io.metastore.server.grpc.interceptor.ClientVersionHeader;
 import io.metastore.server.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.grpc.interceptor.MetricsInterceptor;
@@ -108,7 +108,7 @@ public final class RangeStreamCalls {
             version.count(metadata, DESCRIPTOR.getType());
             call.setOnReadyThreshold(targetBytes);
             call.request(2);
-            AuditRecord record = null;
+            CallRecord record = null;
             if (audit != null) {
                 record = audit.begin(call, metadata);
                 audit.identify(record, Credentials.of(call, metadata));
@@ -125,7 +125,7 @@ public final class RangeStreamCalls {
         private final ServerCall<Request<RangeRequest>, EncodedResponse> call;
         private final Metadata metadata;
         private final long start;
-        private final @Nullable AuditRecord record;
+        private final @Nullable CallRecord record;
         private @Nullable Request<RangeRequest> request;
 
         private @Nullable Caller caller;
@@ -150,7 +150,7 @@ public final class RangeStreamCalls {
                 ServerCall<Request<RangeRequest>, EncodedResponse> call,
                 Metadata metadata,
                 long start,
-                @Nullable AuditRecord record) {
+                @Nullable CallRecord record) {
             this.start = start;
             this.record = record;
             this.call = call;

@@ -9,12 +9,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.metastore.server.audit.AuditRecord;
-import io.metastore.server.audit.Origin;
 import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.auth.Credentials;
 import io.metastore.server.grpc.interceptor.Auditor;
 import io.metastore.server.grpc.interceptor.CallChecks;
+import io.metastore.server.grpc.interceptor.CallRecord;
 import io.metastore.server.grpc.interceptor.ClientVersionHeader;
 import io.metastore.server.grpc.interceptor.MetricsInterceptor;
 import io.metastore.server.grpc.wire.EncodedResponse;
@@ -26,6 +25,7 @@ import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.slowlog.CallTimes;
 import io.metastore.server.metrics.slowlog.SlowCalls;
 import io.metastore.server.scheduler.ClientConnection;
+import io.metastore.server.transport.CallOrigin;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
@@ -72,7 +72,7 @@ public final class UnaryCalls {
         private final UnaryCalls shared;
         private final CallCounters counters;
         private final CallTimes timer;
-        private final @Nullable AuditRecord record;
+        private final @Nullable CallRecord record;
         private final long start;
         private volatile boolean closed;
         // Bytes taken from the budget; negative once the call has ended.
@@ -86,7 +86,7 @@ public final class UnaryCalls {
                 UnaryCalls shared,
                 CallCounters counters,
                 long start,
-                @Nullable AuditRecord record) {
+                @Nullable CallRecord record) {
             this.record = record;
             this.counters = counters;
             this.start = start;
@@ -119,8 +119,8 @@ public final class UnaryCalls {
             return Credentials.of(call, headers);
         }
 
-        Origin origin() {
-            return Origin.of(call.getAttributes(), headers);
+        CallOrigin origin() {
+            return CallOrigin.of(call.getAttributes(), headers);
         }
 
         /**
@@ -266,9 +266,9 @@ public final class UnaryCalls {
      * Audits a rejected call, whose caller may not have been identified yet.
      */
     private static void auditEnd(
-            @Nullable Auditor audit, @Nullable AuditRecord record, Credentials credentials, Status status) {
+            @Nullable Auditor audit, @Nullable CallRecord record, Credentials credentials, Status status) {
         if (audit != null && record != null) {
-            if (!record.hasUser()) {
+            if (record.user().isEmpty()) {
                 audit.identify(record, credentials);
             }
             record.end(status.getCode());
@@ -282,7 +282,7 @@ public final class UnaryCalls {
         return (call, headers) -> {
             long start = counters.started();
             version.count(headers, MethodDescriptor.MethodType.UNARY);
-            AuditRecord record = audit == null ? null : audit.begin(call, headers);
+            CallRecord record = audit == null ? null : audit.begin(call, headers);
             call.request(2); // the second is requested only to detect an extra message
             return new UnaryListener<>(call, headers, method, counters, start, record);
         };
@@ -293,7 +293,7 @@ public final class UnaryCalls {
         private final Metadata headers;
         private final BiConsumer<Q, Answer> method;
         private final CallCounters counters;
-        private final @Nullable AuditRecord record;
+        private final @Nullable CallRecord record;
         private final long start;
         private boolean refused;
         private @Nullable Request<Q> request;
@@ -306,7 +306,7 @@ public final class UnaryCalls {
                 BiConsumer<Q, Answer> method,
                 CallCounters counters,
                 long start,
-                @Nullable AuditRecord record) {
+                @Nullable CallRecord record) {
             this.record = record;
             this.counters = counters;
             this.start = start;

@@ -4,9 +4,9 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.metastore.api.rpc.WatchCreateRequest;
-import io.metastore.server.audit.AuditRecord;
 import io.metastore.server.grpc.auth.Credentials;
 import io.metastore.server.grpc.interceptor.Auditor;
+import io.metastore.server.grpc.interceptor.CallRecord;
 import io.metastore.storage.watch.WatchReply;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -21,9 +21,9 @@ import java.util.Queue;
 final class WatchAudit {
     private final Auditor auditor;
     private final Credentials credentials;
-    private final AuditRecord stream;
-    private final Queue<AuditRecord> pending = new ArrayDeque<>();
-    private final Map<Long, AuditRecord> watches = new HashMap<>();
+    private final CallRecord stream;
+    private final Queue<CallRecord> pending = new ArrayDeque<>();
+    private final Map<Long, CallRecord> watches = new HashMap<>();
 
     WatchAudit(Auditor auditor, ServerCall<?, ?> call, Metadata headers) {
         this.auditor = auditor;
@@ -36,7 +36,7 @@ final class WatchAudit {
      * Identifies the user for each watch, because it may have changed since the stream opened.
      */
     void recordRequest(WatchCreateRequest request) {
-        AuditRecord create = stream.part("create").request(request);
+        CallRecord create = stream.part("create").request(request);
         auditor.identify(create, credentials);
         pending.add(create);
     }
@@ -46,7 +46,7 @@ final class WatchAudit {
      */
     void recordResponse(WatchReply reply) {
         if (reply.isCreated()) {
-            AuditRecord create = pending.poll();
+            CallRecord create = pending.poll();
             if (create != null) {
                 if (!reply.isCanceled() && create.request() instanceof WatchCreateRequest request) {
                     watches.put(reply.watchId(), create.part("cancel").request(request));
@@ -54,14 +54,14 @@ final class WatchAudit {
                 end(create, reply);
             }
         } else if (reply.isCanceled()) {
-            AuditRecord cancel = watches.remove(reply.watchId());
+            CallRecord cancel = watches.remove(reply.watchId());
             if (cancel != null) {
                 end(cancel, reply);
             }
         }
     }
 
-    private static void end(AuditRecord record, WatchReply reply) {
+    private static void end(CallRecord record, WatchReply reply) {
         String reason = reply.cancelReason();
         record.watch(reply.watchId(), reason)
                 .revision(reply.headerRevision())

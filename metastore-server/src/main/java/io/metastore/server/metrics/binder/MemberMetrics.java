@@ -4,7 +4,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.raft.Leadership;
-import io.metastore.server.audit.AuditLog;
 import io.metastore.server.cluster.Membership;
 import io.metastore.server.config.FeatureGates;
 import io.metastore.server.config.Version;
@@ -67,14 +66,6 @@ public final class MemberMetrics {
                 "etcd_server_slow_apply_total",
                 "The total number of slow apply requests (likely overloaded from slow disk).",
                 count::getAsLong);
-    }
-
-    public static void audit(Metrics metrics, AuditLog audit) {
-        metrics.counter(
-                "metastore_audit_lost_total",
-                "Audit log lines dropped because the buffer was full or a write failed.",
-                audit::lostLines);
-        metrics.counter("metastore_audit_written_total", "Lines written to the audit log.", audit::writtenLines);
     }
 
     public void bind() {

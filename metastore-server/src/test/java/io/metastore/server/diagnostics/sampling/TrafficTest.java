@@ -12,10 +12,10 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
-import io.metastore.server.audit.Origin;
 import io.metastore.server.diagnostics.sampling.TrafficReport.BusyClient;
 import io.metastore.server.diagnostics.sampling.TrafficReport.HotKey;
 import io.metastore.server.diagnostics.sampling.TrafficReport.Requests;
+import io.metastore.server.transport.CallOrigin;
 import io.metastore.storage.mvcc.Key;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -167,8 +167,8 @@ class TrafficTest {
                 .build();
         return new Traffic.Caller() {
             @Override
-            public Origin origin() {
-                return Origin.of(connection, new Metadata());
+            public CallOrigin origin() {
+                return CallOrigin.of(connection, new Metadata());
             }
 
             @Override

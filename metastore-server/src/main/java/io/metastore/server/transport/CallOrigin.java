@@ -1,4 +1,4 @@
-package io.metastore.server.audit;
+package io.metastore.server.transport;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -14,36 +14,22 @@ import org.jspecify.annotations.Nullable;
  * The origin of a call. The gateway and services that call other services in process name the
  * original client in a header. That header is ignored on network calls.
  */
-public final class Origin {
+public final class CallOrigin {
     private static final Metadata.Key<String> HEADER =
             Metadata.Key.of("metastore-origin", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
      * The origin of all calls on a connection that belongs to one client.
      */
-    public static final Attributes.Key<Origin> OF_CONNECTION = Attributes.Key.create("metastore-origin");
+    public static final Attributes.Key<CallOrigin> OF_CONNECTION = Attributes.Key.create("metastore-origin");
 
     private final @Nullable SocketAddress address;
     private final @Nullable String forwardedAddress;
     private final @Nullable String certificate;
-    /**
-     * Caches the latest user, who nearly always makes the next call too. Races are harmless, because each value is
-     * correct for the user that it names.
-     */
-    private @Nullable EncodedUser lastUser;
+    /** Caches {@link #remote}. A race only formats the same text twice. */
+    private @Nullable String addressText;
 
-    /** The encoded audit fields of one user at this origin. */
-    private static final class EncodedUser {
-        private final String user;
-        private final byte[] json;
-
-        EncodedUser(String user, byte[] json) {
-            this.user = user;
-            this.json = json;
-        }
-    }
-
-    private Origin(@Nullable SocketAddress address, @Nullable String forwardedAddress, @Nullable String certificate) {
+    private CallOrigin(@Nullable SocketAddress address, @Nullable String forwardedAddress, @Nullable String certificate) {
         this.address = address;
         this.forwardedAddress = forwardedAddress;
         this.certificate = certificate;
@@ -54,18 +40,18 @@ public final class Origin {
      *
      * @param certificate the common name in the certificate that the connection was verified by, null if there is none
      */
-    public static Origin ofConnection(@Nullable SocketAddress address, @Nullable String certificate) {
-        return new Origin(address, null, certificate);
+    public static CallOrigin ofConnection(@Nullable SocketAddress address, @Nullable String certificate) {
+        return new CallOrigin(address, null, certificate);
     }
 
     /** The origin of a call. */
-    public static Origin of(Attributes connection, Metadata headers) {
-        Origin known = connection.get(OF_CONNECTION);
+    public static CallOrigin of(Attributes connection, Metadata headers) {
+        CallOrigin known = connection.get(OF_CONNECTION);
         if (known != null) {
             return known;
         }
         SocketAddress address = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        return new Origin(address, address instanceof InProcessSocketAddress ? headers.get(HEADER) : null, null);
+        return new CallOrigin(address, address instanceof InProcessSocketAddress ? headers.get(HEADER) : null, null);
     }
 
     /**
@@ -96,7 +82,12 @@ public final class Origin {
         if (forwardedAddress != null) {
             return forwardedAddress.substring(forwardedAddress.indexOf(' ') + 1);
         }
-        return address instanceof InProcessSocketAddress ? "in-process" : text(address);
+        String known = addressText;
+        if (known == null) {
+            known = address instanceof InProcessSocketAddress ? "in-process" : text(address);
+            addressText = known;
+        }
+        return known;
     }
 
     /**
@@ -119,28 +110,9 @@ public final class Origin {
                 : forwardedAddress.substring(0, Math.max(0, forwardedAddress.indexOf(' ')));
     }
 
-    /** Returns the line's fields from the user up to the method name, cached per user and connection. */
-    byte[] callerFields(String user) {
-        EncodedUser last = lastUser;
-        if (last == null || !last.user.equals(user)) {
-            last = new EncodedUser(user, json(user));
-            lastUser = last;
-        }
-        return last.json;
-    }
-
-    private byte[] json(String user) {
-        LineBuffer json = new LineBuffer(128);
-        json.raw(",\"user\":").text(user);
-        if (certificate != null) {
-            json.raw(",\"certificate\":").text(certificate);
-        }
-        json.raw(",\"remote\":").text(remote());
-        String via = via();
-        if (!via.isEmpty()) {
-            json.raw(",\"via\":").text(via);
-        }
-        return json.raw(",\"method\":\"").toByteArray();
+    /** The common name of the verified client certificate; null if there is none. */
+    public @Nullable String certificate() {
+        return certificate;
     }
 
     /** Formats address and port without a host name, because a reverse lookup can be slow. */

@@ -1,4 +1,4 @@
-package io.metastore.server.audit;
+package io.metastore.server.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,12 +12,12 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import org.junit.jupiter.api.Test;
 
-class OriginTest {
+class CallOriginTest {
     @Test
     void clientBehindTheGatewayKeepsItsAddress() throws Exception {
         InetAddress ip = InetAddress.getByName("2001:db8::7");
 
-        Origin origin = behindTheGateway(new InetSocketAddress(ip, 4711));
+        CallOrigin origin = behindTheGateway(new InetSocketAddress(ip, 4711));
 
         assertThat(origin.remote()).isEqualTo("[2001:db8:0:0:0:0:0:7]:4711");
         assertThat(origin.ip()).isEqualTo(ip);
@@ -26,18 +26,18 @@ class OriginTest {
 
     @Test
     void unixSocketNameCannotSpoofAnIpAddress() {
-        Origin origin = behindTheGateway(new DomainSocketAddress("10.0.0.7:4711"));
+        CallOrigin origin = behindTheGateway(new DomainSocketAddress("10.0.0.7:4711"));
 
         assertThat(origin.remote()).isEqualTo("unix:10.0.0.7:4711");
         assertThat(origin.ip()).isNull();
     }
 
-    private static Origin behindTheGateway(SocketAddress client) {
+    private static CallOrigin behindTheGateway(SocketAddress client) {
         Metadata headers = new Metadata();
-        Origin.tell(headers, client, "gateway");
+        CallOrigin.tell(headers, client, "gateway");
         Attributes inProcess = Attributes.newBuilder()
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, new InProcessSocketAddress("member"))
                 .build();
-        return Origin.of(inProcess, headers);
+        return CallOrigin.of(inProcess, headers);
     }
 }

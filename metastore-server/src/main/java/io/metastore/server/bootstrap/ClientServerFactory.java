@@ -3,6 +3,7 @@ package io.metastore.server.bootstrap;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
+import io.metastore.api.EtcdError;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.admission.Admission;
 import io.metastore.server.auth.SimpleTokens;
@@ -32,7 +33,9 @@ import io.metastore.server.metrics.binder.MemoryMetrics;
 import io.metastore.server.metrics.slowlog.SlowCalls;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
+import io.metastore.server.standby.SeedGuard;
 import io.metastore.server.standby.Standby;
+import io.metastore.server.standby.StandbyService;
 import io.metastore.server.transport.FileDescriptorQuota;
 import io.metastore.server.transport.NetworkBuffers;
 import io.metastore.storage.auth.AuthListener;
@@ -47,6 +50,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -172,7 +176,7 @@ final class ClientServerFactory {
                         config,
                         replica,
                         gate,
-                        standby,
+                        new Services.Extensions(List.of(new StandbyService(standby)), new SeedGuard(state), standby),
                         new Services.Pools(
                                 lanes.shortReads(),
                                 lanes.largeReads(),
@@ -210,7 +214,7 @@ final class ClientServerFactory {
                                 callers.auditor(),
                                 traffic)),
                 List.of(watches.definition()));
-        Health health = new Health(state, raft, gate, replica.memberId(), urgentReaders);
+        Health health = new Health(state, raft, gate, replica.memberId(), urgentReaders, () -> Standby.isIncomplete(state) ? Optional.of(EtcdError.STANDBY_NOT_SEEDED) : Optional.empty());
         bindMetrics(hub, health);
         Scrapes scrapes =
                 new Scrapes(instrumentation.metrics(), lanes.longReads().newClient());

@@ -1,5 +1,6 @@
 package io.metastore.server.grpc;
 
+import com.google.common.collect.Iterables;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ServerInterceptor;
@@ -15,7 +16,6 @@ import io.metastore.server.cluster.Membership;
 import io.metastore.server.cluster.Rollback;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.SpaceAlarm;
-import io.metastore.server.diagnostics.sampling.Traffic;
 import io.metastore.server.grpc.admin.ClusterService;
 import io.metastore.server.grpc.admin.Downgrades;
 import io.metastore.server.grpc.admin.HealthService;
@@ -38,6 +38,7 @@ import io.metastore.server.grpc.interceptor.TokenWait;
 import io.metastore.server.grpc.kv.KvService;
 import io.metastore.server.grpc.kv.RangeStreamCalls;
 import io.metastore.server.grpc.kv.ReadCalls;
+import io.metastore.server.grpc.kv.RequestSampler;
 import io.metastore.server.grpc.kv.UnaryCalls;
 import io.metastore.server.grpc.lease.LeaseService;
 import io.metastore.server.grpc.wire.ResponseBudget;
@@ -57,9 +58,6 @@ import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.scheduler.FairLane;
 import io.metastore.server.scheduler.ReadLane;
-import io.metastore.server.standby.SeedGuard;
-import io.metastore.server.standby.Standby;
-import io.metastore.server.standby.StandbyService;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
@@ -102,7 +100,15 @@ public final class Services {
             SlowCalls slow,
             RequestMetrics requests,
             @Nullable Auditor audit,
-            @Nullable Traffic traffic) {}
+            @Nullable RequestSampler traffic) {}
+
+    /**
+     * The additions of optional features.
+     * @param services served with the same access checks, limits and observers as the Maintenance service
+     * @param guard sees every call before the other interceptors
+     * @param upstream an additional wait for linearizable reads of keys
+     */
+    public record Extensions(List<BindableService> services, ServerInterceptor guard, ReadGate.Upstream upstream) {}
 
     /**
      * The dependencies of the services.
@@ -116,7 +122,7 @@ public final class Services {
             ServerConfig config,
             Replica replica,
             ReadGate gate,
-            Standby standby,
+            Extensions extensions,
             Pools pools,
             ResponseHeaders headers,
             SpaceAlarm space,
@@ -163,7 +169,7 @@ public final class Services {
         usual.add(ServerInterceptors.intercept(
                 leaseService(parts, writes), ClientWrites::interceptRevoke, access, checks));
         for (BindableService service :
-                List.of(maintenanceService(parts), authService(parts), new StandbyService(parts.standby()))) {
+                Iterables.concat(List.of(maintenanceService(parts), authService(parts)), parts.extensions().services())) {
             usual.add(ServerInterceptors.intercept(service, access, checks));
         }
         usual.add(ServerInterceptors.intercept(new HealthService(), access, checks));
@@ -185,8 +191,7 @@ public final class Services {
                     new ConcurrencyLimit(parts.config().bounds().concurrentRequests());
             services.replaceAll(service -> ServerInterceptors.intercept(service, concurrency));
         }
-        SeedGuard seeded = new SeedGuard(parts.replica().state());
-        services.replaceAll(service -> ServerInterceptors.intercept(service, seeded));
+        services.replaceAll(service -> ServerInterceptors.intercept(service, parts.extensions().guard()));
         services.forEach(Services::requireRules);
         services.forEach(service -> service.getMethods()
                 .forEach(method -> MetricsInterceptor.counters(calls, method.getMethodDescriptor())));
@@ -200,7 +205,7 @@ public final class Services {
 
         ResponseBudget budget = new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
         UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
-        ReadGate keys = parts.gate().after(parts.standby());
+        ReadGate keys = parts.gate().after(parts.extensions().upstream());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
                 keys,

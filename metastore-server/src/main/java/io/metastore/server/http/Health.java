@@ -8,16 +8,17 @@ import io.metastore.api.rpc.AlarmType;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.config.Version;
 import io.metastore.server.replication.ReadGate;
-import io.metastore.server.standby.Standby;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.state.StateMachine;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Health checks of this member, which need no authentication (etcd:
@@ -51,17 +52,20 @@ public final class Health {
     private final ReadGate gate;
     private final long memberId;
     private final Executor readers;
+    private final Supplier<Optional<EtcdError>> refusal;
 
     /**
      * Creates the health checks.
      * @param readers runs reads that must not queue behind large ones
+     * @param refusal the error with which an optional feature currently rejects reads, if any
      */
-    public Health(StateMachine state, RaftNode raft, ReadGate gate, long memberId, Executor readers) {
+    public Health(StateMachine state, RaftNode raft, ReadGate gate, long memberId, Executor readers, Supplier<Optional<EtcdError>> refusal) {
         this.state = state;
         this.raft = raft;
         this.gate = gate;
         this.memberId = memberId;
         this.readers = readers;
+        this.refusal = refusal;
     }
 
     /**
@@ -109,11 +113,7 @@ public final class Health {
             case SERIALIZABLE_READ -> read(result);
             case LINEARIZABLE_READ -> {
                 Consumer<Throwable> failed = failure -> result.complete(textOf(failure));
-                if (Standby.isIncomplete(state)) {
-                    result.complete(EtcdError.STANDBY_NOT_SEEDED.text());
-                } else {
-                    gate.linearizable(() -> read(result), failed);
-                }
+                refusal.get().ifPresentOrElse(error -> result.complete(error.text()), () -> gate.linearizable(() -> read(result), failed));
             }
             case NON_LEARNER -> {
                 boolean learner = state.members().find(memberId).stream().anyMatch(member -> member.learner());

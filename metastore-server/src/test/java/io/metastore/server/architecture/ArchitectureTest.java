@@ -12,6 +12,25 @@ import com.tngtech.archunit.lang.ArchRule;
 /** The allowed dependencies between modules and packages. */
 @AnalyzeClasses(packages = "io.metastore", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
+    private static final String[] FEATURES = {
+        "io.metastore.server.audit..",
+        "io.metastore.server.backup..",
+        "io.metastore.server.console..",
+        "io.metastore.server.diagnostics..",
+        "io.metastore.server.etcdimport..",
+        "io.metastore.server.standby.."
+    };
+
+    /** Every package that is neither a feature nor the wiring is core, including any new one. */
+    @ArchTest
+    static final ArchRule theCoreUsesNoOptionalFeature = noClasses()
+            .that()
+            .resideOutsideOfPackages(FEATURES)
+            .and()
+            .resideOutsideOfPackages("io.metastore.server.bootstrap", "io.metastore.server.cli")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(FEATURES);
 
     @ArchTest
     static final ArchRule packagesOfStorageFormNoCycle =

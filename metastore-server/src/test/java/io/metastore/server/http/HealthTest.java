@@ -8,6 +8,7 @@ import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,7 @@ class HealthTest {
     void stateIsNotReadOnTheCallingThread() {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
-            Health health = new Health(state, null, null, 1, reads::add);
+            Health health = new Health(state, null, null, 1, reads::add, Optional::empty);
 
             CompletableFuture<String> result = health.check(Check.SERIALIZABLE_READ);
 

@@ -6,6 +6,7 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.diagnostics.sampling.HeavyHitters.Count;
 import io.metastore.server.diagnostics.sampling.KeyUse.KeyOrRange;
+import io.metastore.server.grpc.kv.RequestSampler;
 import io.metastore.server.transport.CallOrigin;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.time.Duration;
@@ -21,7 +22,7 @@ import java.util.function.LongSupplier;
  * {@value #CLIENTS} clients and connections. That is a few hundred KiB, or 10 MiB if all keys have
  * 512 bytes.
  */
-public final class Traffic {
+public final class Traffic implements RequestSampler {
     /**
      * The collection interval, at which the slots can take 4,000 samples per second.
      */
@@ -31,18 +32,6 @@ public final class Traffic {
     static final int SLOTS = 1024;
     static final int KEYS = 512;
     static final int CLIENTS = 256;
-
-    /**
-     * The source of a request. Queried only for sampled requests.
-     */
-    public interface Caller {
-        CallOrigin origin();
-
-        /**
-         * Empty for an anonymous caller.
-         */
-        String user();
-    }
 
     private record Sample(List<KeyUse> uses, CallOrigin origin, String user) {}
 
@@ -121,25 +110,27 @@ public final class Traffic {
         before = new Window(nanoTime.getAsLong());
     }
 
-    /**
-     * Whether to sample the request that this thread is about to serve.
-     */
+    @Override
     public boolean isDue() {
         return countdown.get().hasExpired();
     }
 
+    @Override
     public void range(RangeRequest request, Caller caller) {
         add(KeyUse.of(request), caller);
     }
 
+    @Override
     public void put(PutRequest request, Caller caller) {
         add(KeyUse.of(request), caller);
     }
 
+    @Override
     public void deleteRange(DeleteRangeRequest request, Caller caller) {
         add(KeyUse.of(request), caller);
     }
 
+    @Override
     public void txn(TxnRequest request, Caller caller) {
         add(KeyUse.of(request), caller);
     }

@@ -13,7 +13,6 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.data.SpaceAlarm;
-import io.metastore.server.diagnostics.sampling.Traffic;
 import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.kv.UnaryCalls.Answer;
 import io.metastore.server.grpc.wire.EncodedResponse;
@@ -25,7 +24,6 @@ import io.metastore.server.replication.ClientWrites;
 import io.metastore.server.replication.OutcomeListener;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.ReadGate;
-import io.metastore.server.transport.CallOrigin;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.mvcc.Key;
@@ -66,7 +64,7 @@ public final class KvService {
     private final UnaryCalls calls;
     private final ReadCalls reads;
     private final RangeStreamCalls streams;
-    private final @Nullable Traffic traffic;
+    private final @Nullable RequestSampler traffic;
 
     public KvService(
             StateMachine state,
@@ -82,7 +80,7 @@ public final class KvService {
             UnaryCalls calls,
             ReadCalls reads,
             RangeStreamCalls streams,
-            @Nullable Traffic traffic) {
+            @Nullable RequestSampler traffic) {
         this.traffic = traffic;
         this.store = state.store();
         this.limits = limits;
@@ -339,22 +337,12 @@ public final class KvService {
     /**
      * Describes the caller of a sampled request.
      */
-    private Traffic.Caller callerOf(Answer answer) {
-        return new Traffic.Caller() {
-            @Override
-            public CallOrigin origin() {
-                return answer.origin();
-            }
-
-            @Override
-            public String user() {
-                try {
-                    return access.callerOf(answer.credentials()).user();
-                } catch (EtcdException badToken) {
-                    return "";
-                }
-            }
-        };
+    private RequestSampler.Caller callerOf(Answer answer) {
+        try {
+            return new RequestSampler.Caller(answer.origin(), access.callerOf(answer.credentials()).user());
+        } catch (EtcdException badToken) {
+            return new RequestSampler.Caller(answer.origin(), "");
+        }
     }
 
     private EncodedResponse reply(Outcome.Applied applied) {

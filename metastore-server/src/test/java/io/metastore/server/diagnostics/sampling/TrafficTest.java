@@ -15,6 +15,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.diagnostics.sampling.TrafficReport.BusyClient;
 import io.metastore.server.diagnostics.sampling.TrafficReport.HotKey;
 import io.metastore.server.diagnostics.sampling.TrafficReport.Requests;
+import io.metastore.server.grpc.kv.RequestSampler;
 import io.metastore.server.transport.CallOrigin;
 import io.metastore.storage.mvcc.Key;
 import java.net.InetSocketAddress;
@@ -161,20 +162,10 @@ class TrafficTest {
         now += time.toNanos();
     }
 
-    private static Traffic.Caller caller(String address, int port, String user) {
+    private static RequestSampler.Caller caller(String address, int port, String user) {
         Attributes connection = Attributes.newBuilder()
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, new InetSocketAddress(address, port))
                 .build();
-        return new Traffic.Caller() {
-            @Override
-            public CallOrigin origin() {
-                return CallOrigin.of(connection, new Metadata());
-            }
-
-            @Override
-            public String user() {
-                return user;
-            }
-        };
+        return new RequestSampler.Caller(CallOrigin.of(connection, new Metadata()), user);
     }
 }

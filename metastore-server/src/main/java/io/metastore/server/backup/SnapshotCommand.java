@@ -1,6 +1,12 @@
 package io.metastore.server.backup;
 
+import static io.metastore.server.config.Subcommands.badArguments;
+import static io.metastore.server.config.Subcommands.flagWithValue;
+import static io.metastore.server.config.Subcommands.text;
+import static io.metastore.server.config.Subcommands.writeOut;
+
 import io.metastore.server.backup.store.Location;
+import io.metastore.server.command.CommandRunner;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.S3Config;
@@ -9,19 +15,14 @@ import io.metastore.server.data.StartException;
 import io.metastore.storage.backup.SnapshotStatus;
 import io.metastore.storage.bolt.BoltException;
 import io.metastore.storage.bolt.BoltFile;
-import io.metastore.storage.engine.EngineException;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -35,19 +36,8 @@ public final class SnapshotCommand {
      */
     public static final String NAME = "snapshot";
 
-    private static final int EXIT_ERROR = 1;
-    private static final int EXIT_BAD_ARGUMENTS = 128;
 
     private SnapshotCommand() {}
-
-    /** The command line is invalid. */
-    private static final class BadArguments extends Exception {
-        private static final long serialVersionUID = 1;
-
-        BadArguments(String message) {
-            super(message);
-        }
-    }
 
     /** Runs the command and returns its exit code. */
     public static int run(List<String> arguments, PrintStream out, PrintStream err) {
@@ -56,39 +46,28 @@ public final class SnapshotCommand {
 
     /** Runs the command with the {@code ETCDCTL_} variables of the given environment. */
     public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
-        try {
-            ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
-            if (command == null) {
-                return 0;
-            }
+        return CommandRunner.run(spec(), arguments, out, err, command -> {
             switch (command.commandSpec().name()) {
                 case "save" -> save(command, environment, out, err);
                 case "status" -> status(command, out);
                 default -> restore(command, err);
             }
-            return 0;
-        } catch (CommandLine.ParameterException | BadArguments wrong) {
-            err.println("Error: " + wrong.getMessage());
-            return EXIT_BAD_ARGUMENTS;
-        } catch (IOException | UncheckedIOException | ConfigException | StartException | EngineException failure) {
-            err.println("Error: " + failure.getMessage());
-            return EXIT_ERROR;
-        }
+        });
     }
 
     private static void save(ParseResult options, Map<String, String> environment, PrintStream out, PrintStream err)
-            throws BadArguments, IOException {
+            throws IOException {
         List<String> files = options.matchedPositionalValue(0, List.of());
         if (files.size() != 1) {
-            throw new BadArguments("snapshot save expects one argument <filename>");
+            throw badArguments(options, "snapshot save expects one argument <filename>");
         }
         if (files.get(0).contains("://")) {
-            throw new BadArguments("snapshot save writes a local file, not the URL " + files.get(0));
+            throw badArguments(options, "snapshot save writes a local file, not the URL " + files.get(0));
         }
         ConnectionOptions connection =
                 new ConnectionOptions(options, ConnectionOptions.variablesForOneMember(options, environment, err));
         if (connection.endpoints().size() > 1) {
-            throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]"
+            throw badArguments(options, "snapshot must be requested to one selected node, not multiple [%s]"
                     .formatted(String.join(" ", connection.endpoints())));
         }
         String version = new SnapshotSave(connection, Progress.onTerminal(err)).to(Path.of(files.get(0)));
@@ -98,10 +77,10 @@ public final class SnapshotCommand {
         }
     }
 
-    private static void status(ParseResult options, PrintStream out) throws BadArguments, IOException {
+    private static void status(ParseResult options, PrintStream out) throws IOException {
         Path file = fileOf(options, "stat");
         StatusFormat format = StatusFormat.named(options.matchedOptionValue("--write-out", "simple"))
-                .orElseThrow(() -> new BadArguments("unsupported output format"));
+                .orElseThrow(() -> badArguments(options, "unsupported output format"));
         try (BoltFile database = BoltFile.open(file)) {
             out.print(format.print(statusOf(database)));
         }
@@ -117,7 +96,7 @@ public final class SnapshotCommand {
     }
 
     private static void restore(ParseResult options, PrintStream err)
-            throws BadArguments, IOException, ConfigException, StartException {
+            throws IOException, ConfigException, StartException {
         Progress progress = Progress.onTerminal(err);
         List<String> sources = options.matchedPositionalValue(0, List.of());
         if (sources.size() != 1 || !S3Config.resemblesUrl(sources.get(0))) {
@@ -136,10 +115,10 @@ public final class SnapshotCommand {
         }
     }
 
-    private static Path fileOf(ParseResult options, String operation) throws BadArguments, IOException {
+    private static Path fileOf(ParseResult options, String operation) throws IOException {
         List<String> files = options.matchedPositionalValue(0, List.of());
         if (files.size() != 1) {
-            throw new BadArguments("snapshot %s requires exactly one argument"
+            throw badArguments(options, "snapshot %s requires exactly one argument"
                     .formatted(options.commandSpec().name()));
         }
         Path file = Path.of(files.get(0));
@@ -153,59 +132,32 @@ public final class SnapshotCommand {
 
     private static CommandSpec spec() {
         CommandSpec save = ConnectionOptions.addTo(
-                command("save", "Saves a snapshot of a running member to a file."),
+                command("Saves a snapshot of a running member to a file."),
                 "Client URL of the member; overrides all ETCDCTL_ variables.");
-        CommandSpec status = command(
-                        "status", "Prints a snapshot's hash, revision, key count and size, and checks its structure.")
-                .addOption(text("--write-out", "-w", "Output format: simple, json, fields or table.", "simple"));
-        CommandSpec restore = command(
-                        "restore", "Restores a snapshot file or s3:// object into a new member's data directory.")
-                .addOption(flag(
+        CommandSpec status = command("Prints a snapshot's hash, revision, key count and size, and checks its structure.")
+                .addOption(writeOut("simple", "json", "fields", "table"));
+        CommandSpec restore = command("Restores a snapshot file or s3:// object into a new member's data directory.")
+                .addOption(flagWithValue(
                         "--skip-hash-check",
                         "Ignore the checksum at the end of the file; needed for a file copied from a data directory."))
                 .addOption(text(
                         "--initial-memory-map-size",
-                        null,
                         "Ignored, because the database is not memory-mapped.",
                         "10737418240"));
-        return CommandSpec.create()
-                .name("metastore " + NAME)
-                .addOption(Subcommands.helpOption())
+        return Subcommands.group(NAME)
                 .addSubcommand("save", save)
                 .addSubcommand("status", status)
                 .addSubcommand("restore", StorageOptions.addTo(RestoreOptions.addTo(restore)));
     }
 
-    private static CommandSpec command(String name, String description) {
-        CommandSpec spec = CommandSpec.create().name(name);
-        spec.usageMessage().description(description);
-        return spec.addPositional(PositionalParamSpec.builder()
+    private static CommandSpec command(String description) {
+        return Subcommands.command(description).addPositional(PositionalParamSpec.builder()
                         .index("0..*")
                         .arity("0..*")
                         .paramLabel("<filename>")
                         .type(List.class)
                         .auxiliaryTypes(String.class)
                         .description("The snapshot.")
-                        .build())
-                .addOption(Subcommands.helpOption());
-    }
-
-    static OptionSpec text(String name, @Nullable String shortName, String description, String defaultValue) {
-        String[] names = shortName == null ? new String[] {name} : new String[] {name, shortName};
-        return OptionSpec.builder(names)
-                .type(String.class)
-                .arity("1")
-                .paramLabel("'" + defaultValue + "'")
-                .description(description)
-                .build();
-    }
-
-    static OptionSpec flag(String name, String description) {
-        return OptionSpec.builder(name)
-                .type(Boolean.class)
-                .arity("0..1")
-                .fallbackValue("true")
-                .description(description)
-                .build();
+                        .build());
     }
 }

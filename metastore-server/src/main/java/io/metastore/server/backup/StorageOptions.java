@@ -5,13 +5,13 @@ import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.StoreUnavailableException;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.S3Config;
+import io.metastore.server.config.Subcommands;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -30,7 +30,7 @@ public final class StorageOptions implements AutoCloseable {
 
     public static CommandSpec addTo(CommandSpec command) {
         FLAGS.forEach(flag -> command.addOption(
-                SnapshotCommand.text("--" + flag.flagName(), null, flag.description(), flag.defaultValue())));
+                Subcommands.text("--" + flag.flagName(), flag.description(), flag.defaultValue())));
         return command;
     }
 
@@ -44,7 +44,7 @@ public final class StorageOptions implements AutoCloseable {
         List<String> problems = new ArrayList<>();
         Optional<S3Config> s3 = S3Config.parse(argument, this::setting, problems);
         if (!problems.isEmpty()) {
-            throw new CommandLine.ParameterException(options.commandSpec().commandLine(), String.join("; ", problems));
+            throw Subcommands.badArguments(options, String.join("; ", problems));
         }
         if (s3.isEmpty()) {
             return List.of(Location.of(Path.of(argument).toAbsolutePath().normalize()));

@@ -18,9 +18,11 @@ import io.metastore.server.logging.LogSetup;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.standby.StandbyCommand;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.security.Security;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
@@ -38,31 +40,10 @@ public final class Commands {
     /** Runs a subcommand, or {@code serve} if the line names none. Returns the exit code. */
     public static int run(List<String> line, Map<String, String> environment, Task serve) {
         DefaultCas.useHost();
-        if (!line.isEmpty() && line.get(0).equals(SnapshotCommand.NAME)) {
-            logToStandardError();
-            DefaultCas.shareWithLibraries();
-            return SnapshotCommand.run(line.subList(1, line.size()), System.out, System.err);
-        }
-        if (!line.isEmpty() && line.get(0).equals(BackupCommand.NAME)) {
-            logToStandardError();
-            DefaultCas.shareWithLibraries();
-            return BackupCommand.run(line.subList(1, line.size()), System.out, System.err);
-        }
-        if (!line.isEmpty() && OfflineCommand.NAMES.contains(line.get(0))) {
-            logToStandardError();
-            return OfflineCommand.run(line, System.out, System.err);
-        }
-        if (!line.isEmpty() && line.get(0).equals(StatsCommand.NAME)) {
-            logToStandardError();
-            return StatsCommand.run(line.subList(1, line.size()), System.out, System.err);
-        }
-        if (!line.isEmpty() && line.get(0).equals(StandbyCommand.NAME)) {
-            logToStandardError();
-            return StandbyCommand.run(line.subList(1, line.size()), System.out, System.err);
-        }
-        if (line.size() == 3 && line.get(0).equals(TrainingClient.NAME)) {
-            logToStandardError();
-            return TrainingClient.run(line.subList(1, line.size()), System.out, System.err);
+        Subcommand subcommand = line.isEmpty() ? null : subcommandOf(line);
+        if (subcommand != null) {
+            LogSetup.forSubcommand(); // by default Logback would write every level into the command's output
+            return subcommand.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (line.equals(List.of(TrainingRun.NAME))) {
             // Flag parsing and log set-up are part of every start, so the training run includes them.
@@ -78,6 +59,29 @@ public final class Commands {
             BackgroundTraining.schedule();
             return serve.run(config, log);
         });
+    }
+
+    private interface Subcommand {
+        int run(List<String> arguments, PrintStream out, PrintStream err);
+    }
+
+    /** A switch, unlike a map, does not load every command when the server starts. */
+    private static @Nullable Subcommand subcommandOf(List<String> line) {
+        return switch (line.get(0)) {
+            case SnapshotCommand.NAME -> usingS3(SnapshotCommand::run);
+            case BackupCommand.NAME -> usingS3(BackupCommand::run);
+            case StatsCommand.NAME -> StatsCommand::run;
+            case StandbyCommand.NAME -> StandbyCommand::run;
+            case TrainingClient.NAME -> line.size() == 3 ? TrainingClient::run : null;
+            default -> OfflineCommand.NAMES.contains(line.get(0)) ? (rest, out, err) -> OfflineCommand.run(line, out, err) : null;
+        };
+    }
+
+    private static Subcommand usingS3(Subcommand command) {
+        return (arguments, out, err) -> {
+            DefaultCas.shareWithLibraries();
+            return command.run(arguments, out, err);
+        };
     }
 
     /** A restarted peer may have a new address. By default the JVM caches lookups for 30 s and failures for 10 s. */
@@ -135,11 +139,6 @@ public final class Commands {
                     .error(Fatal.MARKER, "failed to start error={}", problem.getMessage());
             return EXIT_FAILURE;
         }
-    }
-
-    /** Keeps the log out of a subcommand's output. By default Logback writes every level to standard output. */
-    private static void logToStandardError() {
-        LogSetup.forSubcommand();
     }
 
     private static void logSettings(Logger log, Options options, ServerConfig config) {

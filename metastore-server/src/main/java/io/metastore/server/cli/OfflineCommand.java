@@ -1,10 +1,15 @@
 package io.metastore.server.cli;
 
-import io.metastore.api.EtcdException;
+import static io.metastore.server.config.Subcommands.command;
+import static io.metastore.server.config.Subcommands.option;
+import static io.metastore.server.config.Subcommands.required;
+import static io.metastore.server.config.Subcommands.text;
+import static io.metastore.server.config.Subcommands.writeOut;
+
 import io.metastore.server.backup.OfflineBudget;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.StatusFormat;
-import io.metastore.server.config.Subcommands;
+import io.metastore.server.command.CommandRunner;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
@@ -13,22 +18,18 @@ import io.metastore.server.etcdimport.ImportCheck;
 import io.metastore.server.files.FileTrees;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -47,27 +48,14 @@ public final class OfflineCommand {
 
     /** Runs the command that the first argument names, and returns its exit code. */
     public static int run(List<String> arguments, PrintStream out, PrintStream err) {
-        try {
-            ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
-            if (command == null) {
-                return 0;
-            }
+        int exitCode = CommandRunner.run(spec(), arguments, out, err, command -> {
             switch (command.commandSpec().name()) {
                 case "defrag" -> withMember(dataDir(command), DEFRAG_REMEDY, StateMachine::defragment);
                 case "hashkv" -> hashKv(command, out, Progress.onTerminal(err));
                 default -> checkImport(command, out);
             }
-            return 0;
-        } catch (IOException failure) {
-            err.println("Error: " + DataDirectory.reasonOf(failure));
-        } catch (CommandLine.ParameterException
-                | StartException
-                | EngineException
-                | EtcdException
-                | UncheckedIOException failure) {
-            err.println("Error: " + failure.getMessage());
-        }
-        return 1;
+        });
+        return exitCode == 0 ? 0 : CommandRunner.EXIT_ERROR; // these commands have no code for invalid arguments
     }
 
     private static Path dataDir(ParseResult command) {
@@ -146,27 +134,14 @@ public final class OfflineCommand {
     }
 
     private static CommandSpec spec() {
-        CommandSpec root = CommandSpec.create().name("metastore");
-        add(root, "defrag", "Defragments the database of a stopped member.")
-                .addOption(option("--data-dir", "The member's data directory.")
-                        .required(true)
-                        .build());
-        add(
-                        root,
-                        "check-import",
-                        "Checks that the data directory of a stopped etcd can be imported, and lists its members.")
-                .addOption(option("--data-dir", "etcd's data directory.")
-                        .required(true)
-                        .build())
-                .addOption(option("--wal-dir", "etcd's WAL directory, if it has one.")
-                        .build());
-        add(root, "hashkv", "Prints the hash of the key history.")
-                .addOption(option("--rev", "Last revision to hash; default is the latest.")
-                        .type(Long.class)
-                        .build())
-                .addOption(option("--write-out", "Output format: simple, json, fields or table.")
-                        .names("--write-out", "-w")
-                        .build())
+        CommandSpec defrag = command("Defragments the database of a stopped member.")
+                .addOption(required(text("--data-dir", "The member's data directory.")));
+        CommandSpec checkImport = command("Checks that the data directory of a stopped etcd can be imported, and lists its members.")
+                .addOption(required(text("--data-dir", "etcd's data directory.")))
+                .addOption(text("--wal-dir", "etcd's WAL directory, if it has one."));
+        CommandSpec hashKv = command("Prints the hash of the key history.")
+                .addOption(option("--rev", Long.class, "<n>", "Last revision to hash; default is the latest."))
+                .addOption(writeOut("simple", "json", "fields", "table"))
                 .addPositional(PositionalParamSpec.builder()
                         .index("0")
                         .arity("1")
@@ -175,17 +150,6 @@ public final class OfflineCommand {
                         .paramLabel("<filename>")
                         .description("A snapshot, or a stopped member's data directory.")
                         .build());
-        return root;
-    }
-
-    private static CommandSpec add(CommandSpec root, String name, String description) {
-        CommandSpec command = CommandSpec.create().name(name).addOption(Subcommands.helpOption());
-        command.usageMessage().description(description);
-        root.addSubcommand(name, command);
-        return command;
-    }
-
-    private static OptionSpec.Builder option(String name, String description) {
-        return OptionSpec.builder(name).type(String.class).arity("1").description(description);
+        return CommandSpec.create().name("metastore").addSubcommand("defrag", defrag).addSubcommand("check-import", checkImport).addSubcommand("hashkv", hashKv);
     }
 }

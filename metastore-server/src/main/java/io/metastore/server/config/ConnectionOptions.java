@@ -1,5 +1,9 @@
 package io.metastore.server.config;
 
+import static io.metastore.server.config.Subcommands.badArguments;
+import static io.metastore.server.config.Subcommands.flag;
+import static io.metastore.server.config.Subcommands.text;
+
 import com.google.common.base.Splitter;
 import io.metastore.internal.remote.ClientTls;
 import io.metastore.internal.remote.CommandClient;
@@ -19,7 +23,6 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -57,7 +60,7 @@ public final class ConnectionOptions {
             user = login.substring(0, colon);
             password = login.substring(colon + 1);
         } else {
-            throw invalid(flags, "a password is required: use --user name:password or --password");
+            throw badArguments(flags, "a password is required: use --user name:password or --password");
         }
     }
 
@@ -84,19 +87,15 @@ public final class ConnectionOptions {
         String listed = flags.matchedOptionValue("--endpoints", environment.getOrDefault(ENDPOINTS_VARIABLE, ""));
         if (hasFlag || !listed.isEmpty()) {
             if (split(listed).isEmpty()) {
-                throw invalid(flags, (hasFlag ? "--endpoints" : ENDPOINTS_VARIABLE) + " names no endpoint");
+                throw badArguments(flags, (hasFlag ? "--endpoints" : ENDPOINTS_VARIABLE) + " names no endpoint");
             }
             return;
         }
         for (String variable : List.of("ETCDCTL_ENDPOINT", "ETCDCTL_DISCOVERY_SRV")) {
             if (!environment.getOrDefault(variable, "").isEmpty()) {
-                throw invalid(flags, variable + " is not supported: use --endpoints or " + ENDPOINTS_VARIABLE);
+                throw badArguments(flags, variable + " is not supported: use --endpoints or " + ENDPOINTS_VARIABLE);
             }
         }
-    }
-
-    private static CommandLine.ParameterException invalid(ParseResult flags, String message) {
-        return new CommandLine.ParameterException(flags.commandSpec().commandLine(), message);
     }
 
     private static List<String> split(String list) {
@@ -105,19 +104,15 @@ public final class ConnectionOptions {
 
     /** Declares the options. */
     public static CommandSpec addTo(CommandSpec command, String endpointsDescription) {
-        return command.addOption(text("--endpoints", endpointsDescription).toBuilder()
+        return command.addOption(text("--endpoints", endpointsDescription, DEFAULT_ENDPOINT).toBuilder()
                         .names("--endpoint", "--endpoints")
-                        .paramLabel("'" + DEFAULT_ENDPOINT + "'")
                         .build())
                 .addOption(text("--user", "name:password, if auth is enabled."))
                 .addOption(text("--password", "Password, if --user gives only the name."))
                 .addOption(text("--cacert", "CA bundle that verifies the member's certificate."))
                 .addOption(text("--cert", "Client certificate file."))
                 .addOption(text("--key", "Client private key file."))
-                .addOption(OptionSpec.builder("--" + SKIP_VERIFY)
-                        .type(boolean.class)
-                        .description("Accept any server certificate.")
-                        .build());
+                .addOption(flag("--" + SKIP_VERIFY, "Accept any server certificate."));
     }
 
     /** At least one endpoint, each as the user wrote it. */
@@ -210,14 +205,5 @@ public final class ConnectionOptions {
         String variable = "ETCDCTL_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
         return flags.<Object>matchedOptionValue("--" + name, environment.getOrDefault(variable, ""))
                 .toString();
-    }
-
-    private static OptionSpec text(String name, String description) {
-        return OptionSpec.builder(name)
-                .type(String.class)
-                .arity("1")
-                .paramLabel("''")
-                .description(description)
-                .build();
     }
 }

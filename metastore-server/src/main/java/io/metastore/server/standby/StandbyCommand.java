@@ -1,5 +1,9 @@
 package io.metastore.server.standby;
 
+import static io.metastore.server.config.Subcommands.flag;
+import static io.metastore.server.config.Subcommands.option;
+import static io.metastore.server.config.Subcommands.text;
+
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
@@ -10,6 +14,7 @@ import io.metastore.api.standby.StandbyStatusRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CommandClient;
+import io.metastore.server.command.CommandRunner;
 import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.config.value.GoDuration;
@@ -19,17 +24,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /** {@code metastore standby}: shows the status of a standby, or promotes it. */
 public final class StandbyCommand {
     public static final String NAME = "standby";
 
-    private static final int EXIT_ERROR = 1;
-    private static final int EXIT_BAD_ARGUMENTS = 128;
     private static final long DEFAULT_BUMP = 1_000_000_000;
     private static final long STATUS_SECONDS = 20;
 
@@ -37,19 +38,7 @@ public final class StandbyCommand {
 
     /** Runs the command and returns its exit code. */
     public static int run(List<String> arguments, PrintStream out, PrintStream err) {
-        try {
-            ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
-            if (command != null) {
-                out.println(execute(command));
-            }
-            return 0;
-        } catch (CommandLine.ParameterException invalid) {
-            err.println("Error: " + invalid.getMessage());
-            return EXIT_BAD_ARGUMENTS;
-        } catch (IOException failure) {
-            err.println("Error: " + failure.getMessage());
-            return EXIT_ERROR;
-        }
+        return CommandRunner.run(spec(), arguments, out, err, command -> out.println(execute(command)));
     }
 
     private static String execute(ParseResult command) throws IOException {
@@ -123,46 +112,27 @@ public final class StandbyCommand {
 
     private static void require(ParseResult command, boolean condition, String message) {
         if (!condition) {
-            throw new CommandLine.ParameterException(command.commandSpec().commandLine(), message);
+            throw Subcommands.badArguments(command, message);
         }
     }
 
     private static CommandSpec spec() {
         CommandSpec promote = subcommand(
                         "Makes the standby writable. Without --fence or --force, stop the source's writers first.")
-                .addOption(option(
-                        boolean.class,
-                        "Stop the source's writes with a CORRUPT alarm; etcdctl alarm disarm undoes it.",
-                        "--fence"))
+                .addOption(flag("--fence", "Stop the source's writes with a CORRUPT alarm; etcdctl alarm disarm undoes it."))
                 .addOption(
-                        option(boolean.class, "Promote without the source. Its latest writes may be lost.", "--force"))
+                        flag("--force", "Promote without the source. Its latest writes may be lost."))
+                .addOption(flag("--ignore-source", "With --force, promote even if the source is running or unreachable."))
                 .addOption(option(
-                        boolean.class, "With --force, promote even if the source is running.", "--ignore-source"))
-                .addOption(option(
-                        long.class,
-                        "Added to the revision with --force (default " + DEFAULT_BUMP + ").",
-                        "--bump-revision"))
-                .addOption(option(String.class, "Time limit, including the verification (default 10m).", "--timeout"));
-        return CommandSpec.create()
-                .name("metastore " + NAME)
-                .addOption(Subcommands.helpOption())
+                        "--bump-revision", long.class, "<n>", "Added to the revision with --force (default " + DEFAULT_BUMP + ")."))
+                .addOption(text("--timeout", "Time limit, including the verification (default 10m)."));
+        return Subcommands.group(NAME)
                 .addSubcommand("status", subcommand("Shows the state, the lag and the last verified revision."))
                 .addSubcommand("promote", promote);
     }
 
     private static CommandSpec subcommand(String description) {
-        CommandSpec spec = CommandSpec.create();
-        spec.usageMessage().description(description);
-        return ConnectionOptions.addTo(spec, "Client URLs of the standby.")
-                .addOption(option(String.class, "Output format: 'text' or 'json'.", "--write-out", "-w"))
-                .addOption(Subcommands.helpOption());
-    }
-
-    private static OptionSpec option(Class<?> type, String description, String... names) {
-        return OptionSpec.builder(names)
-                .type(type)
-                .paramLabel("''")
-                .description(description)
-                .build();
+        return ConnectionOptions.addTo(Subcommands.command(description), "Client URLs of the standby.")
+                .addOption(Subcommands.writeOut("text", "json"));
     }
 }

@@ -157,6 +157,8 @@ class StatsTest {
                 .containsPattern(
                         "\nprefixes\n  prefix  depth  keys  bytes  bytesExact\n  /a/  +1 +2 +\\d+  true\n  /b/ ");
         assertThat(command("hot-keys", "--write-out=json")).startsWith("0 {\"sampledOneOf\":1,");
+        assertThat(command("hot-keys", "-w", "json")).startsWith("0 {\"sampledOneOf\":1,");
+        assertThat(command("prefixes", "--depth", "a\"b")).endsWith("found 'a\"b'\n");
         assertThat(command("clients", "--by", "connection")).contains("127.0.0.1:");
         assertThat(command("prefixes", "--depth", "x")).startsWith("1 Error: depth: expected");
         assertThat(command("prefixes", "--nonsense")).startsWith("128 Error: ");

@@ -1,6 +1,10 @@
 package io.metastore.server.backup.continuous;
 
-import io.metastore.internal.remote.CallException;
+import static io.metastore.server.config.Subcommands.badArguments;
+import static io.metastore.server.config.Subcommands.flag;
+import static io.metastore.server.config.Subcommands.option;
+import static io.metastore.server.config.Subcommands.required;
+
 import io.metastore.internal.remote.CommandClient;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.RestoreOptions;
@@ -8,18 +12,15 @@ import io.metastore.server.backup.StorageOptions;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.undo.Undo;
 import io.metastore.server.backup.undo.UndoPlan;
+import io.metastore.server.command.CommandRunner;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
-import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.StartException;
-import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
-import io.metastore.storage.state.UnreadableEntryException;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -27,7 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -37,8 +37,6 @@ import picocli.CommandLine.ParseResult;
 public final class BackupCommand {
     public static final String NAME = "backup";
 
-    private static final int EXIT_ERROR = 1;
-    private static final int EXIT_BAD_ARGUMENTS = 128;
     private static final int DEFAULT_LIMIT = 20;
     private static final String DELETION_ROW = "%-14s %-25s %-10s %s%n";
 
@@ -57,26 +55,7 @@ public final class BackupCommand {
 
     /** Runs the command and returns its exit code. */
     public static int run(List<String> arguments, PrintStream out, PrintStream err) {
-        try {
-            ParseResult options = Subcommands.parse(spec(), arguments, out).orElse(null);
-            if (options != null) {
-                new BackupCommand(options, out, err).execute();
-            }
-            return 0;
-        } catch (CommandLine.ParameterException wrong) {
-            err.println("Error: " + wrong.getMessage());
-            return EXIT_BAD_ARGUMENTS;
-        } catch (IOException failure) {
-            err.println("Error: " + DataDirectory.reasonOf(failure));
-            return EXIT_ERROR;
-        } catch (UncheckedIOException
-                | ConfigException
-                | StartException
-                | EngineException
-                | UnreadableEntryException failure) {
-            err.println("Error: " + failure.getMessage());
-            return EXIT_ERROR;
-        }
+        return CommandRunner.run(spec(), arguments, out, err, options -> new BackupCommand(options, out, err).execute());
     }
 
     private void execute() throws IOException, ConfigException, StartException {
@@ -110,7 +89,7 @@ public final class BackupCommand {
     private BackupReader reader() {
         String timeline = options.matchedOptionValue("--timeline", History.CURRENT);
         if (options.hasMatchedOption("--timeline") && !History.isId(timeline) && !timeline.matches("0*[1-9]\\d{0,8}")) {
-            throw badArguments("--timeline must be positive, or an ID from 'backup list'");
+            throw badArguments(options, "--timeline must be positive, or an ID from 'backup list'");
         }
         return new BackupReader(directories, timeline, progress, this::warn);
     }
@@ -122,7 +101,7 @@ public final class BackupCommand {
     private void deletes() throws IOException {
         int limit = options.matchedOptionValue("--limit", DEFAULT_LIMIT);
         if (limit < 1) {
-            throw badArguments("--limit must be positive");
+            throw badArguments(options, "--limit must be positive");
         }
         long since = options.hasMatchedOption("--since") ? time("--since") : 0;
         DeleteSearch search = reader().read(history -> {
@@ -149,18 +128,15 @@ public final class BackupCommand {
     private void undo() throws IOException {
         long revision = options.matchedOptionValue("--revision", 0L);
         if (revision < 2) {
-            throw badArguments("--revision must be at least 2, the first that changes a key");
+            throw badArguments(options, "--revision must be at least 2, the first that changes a key");
         }
         String prefix = options.matchedOptionValue("--prefix", "");
         UndoPlanner planner = new UndoPlanner(revision, KeyRange.ofPrefix(Key.of(prefix)), tempDir(), progress);
-        CommandClient client = new ConnectionOptions(options, System.getenv()).connect();
-        try (client) {
+        try (CommandClient client = new ConnectionOptions(options, System.getenv()).connect()) {
             Undo undo = new Undo(client, options.matchedOptionValue("--apply", false), out, progress, this::warn);
             try (UndoPlan plan = reader().read(history -> planner.plan(history, undo.historyCheck()))) {
                 undo.run(plan, options.matchedOptionValue("--skip-cluster-check", false));
             }
-        } catch (CallException failure) {
-            throw new IOException(failure.getMessage(), failure);
         }
     }
 
@@ -195,7 +171,7 @@ public final class BackupCommand {
 
     private Optional<Target> target() {
         if (options.hasMatchedOption("--to-revision") && options.hasMatchedOption("--to-time")) {
-            throw badArguments("pass only one of --to-revision and --to-time");
+            throw badArguments(options, "pass only one of --to-revision and --to-time");
         }
         if (options.hasMatchedOption("--to-time")) {
             return Optional.of(new Target.AtTime(time("--to-time")));
@@ -205,7 +181,7 @@ public final class BackupCommand {
         }
         long revision = options.matchedOptionValue("--to-revision", 0L);
         if (revision < 1) {
-            throw badArguments("--to-revision must be positive");
+            throw badArguments(options, "--to-revision must be positive");
         }
         return Optional.of(new Target.AtRevision(revision));
     }
@@ -215,7 +191,7 @@ public final class BackupCommand {
         try {
             return TimeArgument.parse(text, Instant.now()).toEpochMilli();
         } catch (IllegalArgumentException | ArithmeticException invalid) {
-            throw badArguments(option + ": " + invalid.getMessage());
+            throw badArguments(options, option + ": " + invalid.getMessage());
         }
     }
 
@@ -223,31 +199,20 @@ public final class BackupCommand {
         err.println("Warning: " + problem);
     }
 
-    private CommandLine.ParameterException badArguments(String message) {
-        return new CommandLine.ParameterException(options.commandSpec().commandLine(), message);
-    }
-
     private static CommandSpec spec() {
         CommandSpec deletes = command("Lists the revisions that deleted the most keys.")
                 .addOption(timeline())
-                .addOption(option("--prefix", String.class, "<prefix>", "Count only keys with this prefix.")
-                        .build())
-                .addOption(option("--since", String.class, "<time>", "Search from this time on, such as '2h ago'.")
-                        .build())
+                .addOption(option("--prefix", String.class, "<prefix>", "Count only keys with this prefix."))
+                .addOption(option("--since", String.class, "<time>", "Search from this time on, such as '2h ago'."))
                 .addOption(option(
                                 "--limit",
                                 Integer.class,
                                 "<n>",
-                                "Number of revisions; default is " + DEFAULT_LIMIT + ".")
-                        .build())
+                                "Number of revisions; default is " + DEFAULT_LIMIT + "."))
                 .addOption(tempDirOption());
         CommandSpec export = withTarget(command("Saves the latest state, a revision or a time as a snapshot file."))
-                .addOption(option("--output", Path.class, "<file>", "The new file.")
-                        .required(true)
-                        .build());
-        return CommandSpec.create()
-                .name("metastore " + NAME)
-                .addOption(Subcommands.helpOption())
+                .addOption(required(option("--output", Path.class, "<file>", "The new file.")));
+        return Subcommands.group(NAME)
                 .addSubcommand("list", command("Lists the restorable revisions and times."))
                 .addSubcommand(
                         "verify",
@@ -265,10 +230,7 @@ public final class BackupCommand {
     }
 
     private static CommandSpec command(String description) {
-        CommandSpec spec = CommandSpec.create();
-        spec.usageMessage().description(description);
-        return StorageOptions.addTo(spec)
-                .addOption(Subcommands.helpOption())
+        return StorageOptions.addTo(Subcommands.command(description))
                 .addPositional(PositionalParamSpec.builder()
                         .index("0..*")
                         .arity("1..*")
@@ -282,36 +244,25 @@ public final class BackupCommand {
 
     private static CommandSpec withTarget(CommandSpec spec) {
         return spec.addOption(timeline())
-                .addOption(option("--to-revision", Long.class, "<n>", "The last revision to include.")
-                        .build())
+                .addOption(option("--to-revision", Long.class, "<n>", "The last revision to include."))
                 .addOption(
-                        option("--to-time", String.class, "<time>", "A time such as 2026-01-31T09:30:00Z or '10m ago'.")
-                                .build());
+                        option("--to-time", String.class, "<time>", "A time such as 2026-01-31T09:30:00Z or '10m ago'."));
     }
 
     private static CommandSpec undoSpec() {
         return ConnectionOptions.addTo(
                         command("Reverses one revision on a live cluster."), "Client URLs of the cluster.")
-                .addOption(option("--revision", Long.class, "<n>", "The revision to reverse.")
-                        .required(true)
-                        .build())
-                .addOption(option("--prefix", String.class, "<prefix>", "Reverse only keys with this prefix.")
-                        .build())
-                .addOption(option("--apply", boolean.class, "", "Write the changes; default is to print the plan.")
-                        .build())
-                .addOption(option(
-                                "--skip-cluster-check",
-                                boolean.class,
-                                "",
-                                "Accept a cluster ID or history that is not in the backup.")
-                        .build())
+                .addOption(required(option("--revision", Long.class, "<n>", "The revision to reverse.")))
+                .addOption(option("--prefix", String.class, "<prefix>", "Reverse only keys with this prefix."))
+                .addOption(flag("--apply", "Write the changes; default is to print the plan."))
+                .addOption(flag("--skip-cluster-check",
+                                "Accept a cluster ID or history that is not in the backup."))
                 .addOption(timeline())
                 .addOption(tempDirOption());
     }
 
     private static OptionSpec tempDirOption() {
-        return option("--temp-dir", Path.class, "<dir>", "Directory for a temporary copy of the store.")
-                .build();
+        return option("--temp-dir", Path.class, "<dir>", "Directory for a temporary copy of the store.");
     }
 
     private static OptionSpec timeline() {
@@ -319,11 +270,6 @@ public final class BackupCommand {
                         "--timeline",
                         String.class,
                         "<n>",
-                        "A timeline's number or ID from 'backup list'; default is the current one.")
-                .build();
-    }
-
-    private static OptionSpec.Builder option(String name, Class<?> type, String label, String description) {
-        return OptionSpec.builder(name).type(type).paramLabel(label).description(description);
+                        "A timeline's number or ID from 'backup list'; default is the current one.");
     }
 }

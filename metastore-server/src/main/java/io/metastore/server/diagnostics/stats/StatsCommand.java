@@ -1,9 +1,15 @@
 package io.metastore.server.diagnostics.stats;
 
+import static io.metastore.server.config.Subcommands.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Throwables;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import io.metastore.api.EtcdError;
+import io.metastore.server.command.CommandRunner;
 import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.json.JsonText;
@@ -23,13 +29,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -42,12 +44,8 @@ public final class StatsCommand {
      */
     public static final String NAME = "stats";
 
-    private static final int EXIT_ERROR = 1;
-    private static final int EXIT_BAD_ARGUMENTS = 128;
     private static final Duration GREETING_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
-    private static final Pattern MESSAGE = Pattern.compile("\"message\":\"((?:[^\"\\\\]|\\\\.)*)\"");
 
     /**
      * For each report, the options forwarded to the member and their help texts.
@@ -76,23 +74,14 @@ public final class StatsCommand {
 
     /** Runs the command with the {@code ETCDCTL_} variables of the given environment. */
     public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
-        try {
-            ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
-            if (command != null) {
-                Map<String, String> variables = ConnectionOptions.variablesForOneMember(command, environment, err);
+        return CommandRunner.run(spec(), arguments, out, err, command -> {
+            Map<String, String> variables = ConnectionOptions.variablesForOneMember(command, environment, err);
+            try {
                 out.print(fetch(command, new ConnectionOptions(command, variables), err));
+            } catch (IllegalArgumentException invalid) { // a URL or a TLS file
+                throw Subcommands.badArguments(command, String.valueOf(invalid.getMessage()));
             }
-            return 0;
-        } catch (CommandLine.ParameterException | IllegalArgumentException wrong) {
-            err.println("Error: " + wrong.getMessage());
-            return EXIT_BAD_ARGUMENTS;
-        } catch (IOException failure) {
-            err.println("Error: " + (failure.getMessage() == null ? failure : failure.getMessage()));
-            return EXIT_ERROR;
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            return EXIT_ERROR;
-        }
+        });
     }
 
     /** Queries the first endpoint that responds, and names those that it skips. */
@@ -182,22 +171,24 @@ public final class StatsCommand {
         if (response.body().contains(EtcdError.AUTH_NOT_ENABLED.text())) {
             return Optional.empty(); // auth is disabled; etcd's clients also continue without a token
         }
-        Matcher token = TOKEN.matcher(bodyOf(response));
-        if (!token.find()) {
-            throw new IOException("no token in the member's response");
-        }
-        return Optional.of(token.group(1));
+        return Optional.of(field(bodyOf(response), "token").orElseThrow(() -> new IOException("no token in the member's response")));
     }
 
     private static String bodyOf(HttpResponse<String> response) throws IOException {
         if (response.statusCode() == 200) {
             return response.body();
         }
-        Matcher message = MESSAGE.matcher(response.body());
-        throw new IOException(
-                message.find()
-                        ? message.group(1)
-                        : response.statusCode() + " " + response.body().strip());
+        throw new IOException(field(response.body(), "message").orElse(response.statusCode() + " " + response.body().strip()));
+    }
+
+    /** Empty if the field is missing, or the body is no JSON object, such as a proxy's error page. */
+    private static Optional<String> field(String body, String name) {
+        try {
+            return JsonParser.parseString(body) instanceof JsonObject json && json.get(name) instanceof JsonPrimitive value
+                    ? Optional.of(value.getAsString()) : Optional.empty();
+        } catch (JsonParseException notJson) {
+            return Optional.empty();
+        }
     }
 
     private static HttpClient client(ConnectionOptions connection, boolean tls) throws IOException {
@@ -214,7 +205,7 @@ public final class StatsCommand {
     }
 
     private static CommandSpec spec() {
-        CommandSpec stats = CommandSpec.create().name("metastore " + NAME).addOption(Subcommands.helpOption());
+        CommandSpec stats = Subcommands.group(NAME);
         stats.addSubcommand("prefixes", report("prefixes", "Shows the prefixes with the most keys or bytes."));
         stats.addSubcommand(
                 "hot-keys", report("hot-keys", "Shows the keys with the highest recent read and write counts."));
@@ -223,23 +214,12 @@ public final class StatsCommand {
     }
 
     private static CommandSpec report(String name, String description) {
-        CommandSpec spec = CommandSpec.create();
-        spec.usageMessage().description(description);
+        CommandSpec spec = Subcommands.command(description);
         new TreeMap<>(REPORTS.getOrDefault(name, Map.of()))
                 .forEach((option, meaning) -> spec.addOption(text("--" + option, meaning)));
         return ConnectionOptions.addTo(
                         spec,
                         "Client URLs; the first member that responds is queried. Overrides all ETCDCTL_ variables.")
-                .addOption(text("--write-out", "Output format: 'text' or 'json'."))
-                .addOption(Subcommands.helpOption());
-    }
-
-    private static OptionSpec text(String name, String description) {
-        return OptionSpec.builder(name)
-                .type(String.class)
-                .arity("1")
-                .paramLabel("''")
-                .description(description)
-                .build();
+                .addOption(Subcommands.writeOut("text", "json"));
     }
 }

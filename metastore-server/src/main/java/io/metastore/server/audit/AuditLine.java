@@ -13,7 +13,8 @@ import java.util.Locale;
 
 /** Formats the JSON lines of the audit log. Thread-safe. */
 final class AuditLine {
-    private static final DateTimeFormatter UP_TO_SECOND = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.", Locale.ROOT).withZone(ZoneOffset.UTC);
+    private static final DateTimeFormatter UP_TO_SECOND =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final int INITIAL_BYTES = 512;
 
     private record Second(long sinceEpoch, String text) {}
@@ -47,7 +48,11 @@ final class AuditLine {
             latest = second;
         }
         String micros = Strings.padStart(Integer.toString(time.getNano() / 1_000), 6, '0');
-        return new LineBuffer(INITIAL_BYTES).raw("{\"time\":\"").raw(second.text()).raw(micros).raw("Z\"");
+        return new LineBuffer(INITIAL_BYTES)
+                .raw("{\"time\":\"")
+                .raw(second.text())
+                .raw(micros)
+                .raw("Z\"");
     }
 
     private static void addCaller(LineBuffer line, CallRecord call) {

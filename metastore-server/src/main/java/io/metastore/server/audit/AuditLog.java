@@ -78,9 +78,7 @@ public final class AuditLog implements CallObserver, AutoCloseable {
      * @param bufferBytes memory limit for lines that wait for the writer
      * @throws IOException if the file cannot be written or rotated
      */
-    public static AuditLog start(
-            AuditConfig config, ThreadFactory threads, long bufferBytes)
-            throws IOException {
+    public static AuditLog start(AuditConfig config, ThreadFactory threads, long bufferBytes) throws IOException {
         Path file = config.file().toAbsolutePath();
         Target target = () -> RotatingFile.open(file, config.rotation());
         AuditLog log = new AuditLog(target, threads, bufferBytes);

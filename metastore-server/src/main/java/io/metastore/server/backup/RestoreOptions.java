@@ -20,14 +20,11 @@ public final class RestoreOptions {
     private RestoreOptions() {}
 
     public static CommandSpec addTo(CommandSpec command) {
-        return command.addOption(
-                        text("--data-dir", "Path to the new data directory; default is <name>.etcd.", ""))
+        return command.addOption(text("--data-dir", "Path to the new data directory; default is <name>.etcd.", ""))
                 .addOption(text("--wal-dir", "The --wal-dir that the restored member will use, if any.", ""))
                 .addOption(text("--name", "Human-readable name for this member.", "default"))
                 .addOption(text(
-                        "--initial-cluster",
-                        "Members of the new cluster, name=url,...",
-                        "default=" + DEFAULT_PEER_URL))
+                        "--initial-cluster", "Members of the new cluster, name=url,...", "default=" + DEFAULT_PEER_URL))
                 .addOption(text(
                         "--initial-cluster-token",
                         "Token from which the new cluster and member IDs are derived.",

@@ -36,7 +36,6 @@ public final class SnapshotCommand {
      */
     public static final String NAME = "snapshot";
 
-
     private SnapshotCommand() {}
 
     /** Runs the command and returns its exit code. */
@@ -67,8 +66,10 @@ public final class SnapshotCommand {
         ConnectionOptions connection =
                 new ConnectionOptions(options, ConnectionOptions.variablesForOneMember(options, environment, err));
         if (connection.endpoints().size() > 1) {
-            throw badArguments(options, "snapshot must be requested to one selected node, not multiple [%s]"
-                    .formatted(String.join(" ", connection.endpoints())));
+            throw badArguments(
+                    options,
+                    "snapshot must be requested to one selected node, not multiple [%s]"
+                            .formatted(String.join(" ", connection.endpoints())));
         }
         String version = new SnapshotSave(connection, Progress.onTerminal(err)).to(Path.of(files.get(0)));
         out.println("Snapshot saved at " + files.get(0));
@@ -118,8 +119,10 @@ public final class SnapshotCommand {
     private static Path fileOf(ParseResult options, String operation) throws IOException {
         List<String> files = options.matchedPositionalValue(0, List.of());
         if (files.size() != 1) {
-            throw badArguments(options, "snapshot %s requires exactly one argument"
-                    .formatted(options.commandSpec().name()));
+            throw badArguments(
+                    options,
+                    "snapshot %s requires exactly one argument"
+                            .formatted(options.commandSpec().name()));
         }
         Path file = Path.of(files.get(0));
         if (!Files.exists(file)) {
@@ -134,7 +137,8 @@ public final class SnapshotCommand {
         CommandSpec save = ConnectionOptions.addTo(
                 command("Saves a snapshot of a running member to a file."),
                 "Client URL of the member; overrides all ETCDCTL_ variables.");
-        CommandSpec status = command("Prints a snapshot's hash, revision, key count and size, and checks its structure.")
+        CommandSpec status = command(
+                        "Prints a snapshot's hash, revision, key count and size, and checks its structure.")
                 .addOption(writeOut("simple", "json", "fields", "table"));
         CommandSpec restore = command("Restores a snapshot file or s3:// object into a new member's data directory.")
                 .addOption(flagWithValue(
@@ -151,7 +155,8 @@ public final class SnapshotCommand {
     }
 
     private static CommandSpec command(String description) {
-        return Subcommands.command(description).addPositional(PositionalParamSpec.builder()
+        return Subcommands.command(description)
+                .addPositional(PositionalParamSpec.builder()
                         .index("0..*")
                         .arity("0..*")
                         .paramLabel("<filename>")

@@ -29,8 +29,8 @@ public final class StorageOptions implements AutoCloseable {
     }
 
     public static CommandSpec addTo(CommandSpec command) {
-        FLAGS.forEach(flag -> command.addOption(
-                Subcommands.text("--" + flag.flagName(), flag.description(), flag.defaultValue())));
+        FLAGS.forEach(flag ->
+                command.addOption(Subcommands.text("--" + flag.flagName(), flag.description(), flag.defaultValue())));
         return command;
     }
 

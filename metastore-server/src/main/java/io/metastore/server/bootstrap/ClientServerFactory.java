@@ -214,7 +214,13 @@ final class ClientServerFactory {
                                 callers.auditor(),
                                 traffic)),
                 List.of(watches.definition()));
-        Health health = new Health(state, raft, gate, replica.memberId(), urgentReaders, () -> Standby.isIncomplete(state) ? Optional.of(EtcdError.STANDBY_NOT_SEEDED) : Optional.empty());
+        Health health = new Health(
+                state,
+                raft,
+                gate,
+                replica.memberId(),
+                urgentReaders,
+                () -> Standby.isIncomplete(state) ? Optional.of(EtcdError.STANDBY_NOT_SEEDED) : Optional.empty());
         bindMetrics(hub, health);
         Scrapes scrapes =
                 new Scrapes(instrumentation.metrics(), lanes.longReads().newClient());

@@ -73,7 +73,10 @@ public final class Commands {
             case StatsCommand.NAME -> StatsCommand::run;
             case StandbyCommand.NAME -> StandbyCommand::run;
             case TrainingClient.NAME -> line.size() == 3 ? TrainingClient::run : null;
-            default -> OfflineCommand.NAMES.contains(line.get(0)) ? (rest, out, err) -> OfflineCommand.run(line, out, err) : null;
+            default ->
+                OfflineCommand.NAMES.contains(line.get(0))
+                        ? (rest, out, err) -> OfflineCommand.run(line, out, err)
+                        : null;
         };
     }
 

@@ -136,7 +136,8 @@ public final class OfflineCommand {
     private static CommandSpec spec() {
         CommandSpec defrag = command("Defragments the database of a stopped member.")
                 .addOption(required(text("--data-dir", "The member's data directory.")));
-        CommandSpec checkImport = command("Checks that the data directory of a stopped etcd can be imported, and lists its members.")
+        CommandSpec checkImport = command(
+                        "Checks that the data directory of a stopped etcd can be imported, and lists its members.")
                 .addOption(required(text("--data-dir", "etcd's data directory.")))
                 .addOption(text("--wal-dir", "etcd's WAL directory, if it has one."));
         CommandSpec hashKv = command("Prints the hash of the key history.")
@@ -150,6 +151,10 @@ public final class OfflineCommand {
                         .paramLabel("<filename>")
                         .description("A snapshot, or a stopped member's data directory.")
                         .build());
-        return CommandSpec.create().name("metastore").addSubcommand("defrag", defrag).addSubcommand("check-import", checkImport).addSubcommand("hashkv", hashKv);
+        return CommandSpec.create()
+                .name("metastore")
+                .addSubcommand("defrag", defrag)
+                .addSubcommand("check-import", checkImport)
+                .addSubcommand("hashkv", hashKv);
     }
 }

@@ -41,7 +41,13 @@ public final class CommandRunner {
             return EXIT_BAD_ARGUMENTS;
         } catch (IOException failure) {
             err.println("Error: " + (failure.getMessage() == null ? failure : DataDirectory.reasonOf(failure)));
-        } catch (UncheckedIOException | ConfigException | StartException | EngineException | EtcdException | CallException | UnreadableEntryException failure) {
+        } catch (UncheckedIOException
+                | ConfigException
+                | StartException
+                | EngineException
+                | EtcdException
+                | CallException
+                | UnreadableEntryException failure) {
             err.println("Error: " + failure.getMessage());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

@@ -45,7 +45,11 @@ public final class Subcommands {
 
     /** An option whose value the help shows as {@code label}. */
     public static OptionSpec option(String name, Class<?> type, String label, String description) {
-        return OptionSpec.builder(name).type(type).paramLabel(label).description(description).build();
+        return OptionSpec.builder(name)
+                .type(type)
+                .paramLabel(label)
+                .description(description)
+                .build();
     }
 
     public static OptionSpec required(OptionSpec option) {
@@ -67,12 +71,19 @@ public final class Subcommands {
 
     /** A flag that also takes {@code true} or {@code false} as the next argument. */
     public static OptionSpec flagWithValue(String name, String description) {
-        return OptionSpec.builder(name).type(Boolean.class).arity("0..1").fallbackValue("true").description(description).build();
+        return OptionSpec.builder(name)
+                .type(Boolean.class)
+                .arity("0..1")
+                .fallbackValue("true")
+                .description(description)
+                .build();
     }
 
     /** {@code --write-out} or {@code -w}. The first format is the default. */
     public static OptionSpec writeOut(String... formats) {
-        return text("--write-out", "Output format: " + String.join(", ", formats) + ".", formats[0]).toBuilder().names("--write-out", "-w").build();
+        return text("--write-out", "Output format: " + String.join(", ", formats) + ".", formats[0]).toBuilder()
+                .names("--write-out", "-w")
+                .build();
     }
 
     public static CommandLine.ParameterException badArguments(ParseResult command, String message) {

@@ -168,8 +168,9 @@ public final class Services {
         List<ServerServiceDefinition> usual = new ArrayList<>();
         usual.add(ServerInterceptors.intercept(
                 leaseService(parts, writes), ClientWrites::interceptRevoke, access, checks));
-        for (BindableService service :
-                Iterables.concat(List.of(maintenanceService(parts), authService(parts)), parts.extensions().services())) {
+        for (BindableService service : Iterables.concat(
+                List.of(maintenanceService(parts), authService(parts)),
+                parts.extensions().services())) {
             usual.add(ServerInterceptors.intercept(service, access, checks));
         }
         usual.add(ServerInterceptors.intercept(new HealthService(), access, checks));
@@ -191,7 +192,8 @@ public final class Services {
                     new ConcurrencyLimit(parts.config().bounds().concurrentRequests());
             services.replaceAll(service -> ServerInterceptors.intercept(service, concurrency));
         }
-        services.replaceAll(service -> ServerInterceptors.intercept(service, parts.extensions().guard()));
+        services.replaceAll(service ->
+                ServerInterceptors.intercept(service, parts.extensions().guard()));
         services.forEach(Services::requireRules);
         services.forEach(service -> service.getMethods()
                 .forEach(method -> MetricsInterceptor.counters(calls, method.getMethodDescriptor())));

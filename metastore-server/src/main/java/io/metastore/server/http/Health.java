@@ -59,7 +59,13 @@ public final class Health {
      * @param readers runs reads that must not queue behind large ones
      * @param refusal the error with which an optional feature currently rejects reads, if any
      */
-    public Health(StateMachine state, RaftNode raft, ReadGate gate, long memberId, Executor readers, Supplier<Optional<EtcdError>> refusal) {
+    public Health(
+            StateMachine state,
+            RaftNode raft,
+            ReadGate gate,
+            long memberId,
+            Executor readers,
+            Supplier<Optional<EtcdError>> refusal) {
         this.state = state;
         this.raft = raft;
         this.gate = gate;
@@ -113,7 +119,10 @@ public final class Health {
             case SERIALIZABLE_READ -> read(result);
             case LINEARIZABLE_READ -> {
                 Consumer<Throwable> failed = failure -> result.complete(textOf(failure));
-                refusal.get().ifPresentOrElse(error -> result.complete(error.text()), () -> gate.linearizable(() -> read(result), failed));
+                refusal.get()
+                        .ifPresentOrElse(
+                                error -> result.complete(error.text()),
+                                () -> gate.linearizable(() -> read(result), failed));
             }
             case NON_LEARNER -> {
                 boolean learner = state.members().find(memberId).stream().anyMatch(member -> member.learner());

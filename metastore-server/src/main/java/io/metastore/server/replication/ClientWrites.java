@@ -89,6 +89,7 @@ public final class ClientWrites implements WriteWindow.Pipeline {
         return (now.term() << Integer.SIZE) + (link == null ? 0 : link.disconnects());
     }
 
+    /** Measured on this member's disk, even if it is a follower. */
     @Override
     public long fsyncNanos() {
         return replica.applier().clocks().fsync().usualNanos();

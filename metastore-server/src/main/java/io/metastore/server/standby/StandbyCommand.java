@@ -119,12 +119,16 @@ public final class StandbyCommand {
     private static CommandSpec spec() {
         CommandSpec promote = subcommand(
                         "Makes the standby writable. Without --fence or --force, stop the source's writers first.")
-                .addOption(flag("--fence", "Stop the source's writes with a CORRUPT alarm; etcdctl alarm disarm undoes it."))
+                .addOption(flag(
+                        "--fence", "Stop the source's writes with a CORRUPT alarm; etcdctl alarm disarm undoes it."))
+                .addOption(flag("--force", "Promote without the source. Its latest writes may be lost."))
                 .addOption(
-                        flag("--force", "Promote without the source. Its latest writes may be lost."))
-                .addOption(flag("--ignore-source", "With --force, promote even if the source is running or unreachable."))
+                        flag("--ignore-source", "With --force, promote even if the source is running or unreachable."))
                 .addOption(option(
-                        "--bump-revision", long.class, "<n>", "Added to the revision with --force (default " + DEFAULT_BUMP + ")."))
+                        "--bump-revision",
+                        long.class,
+                        "<n>",
+                        "Added to the revision with --force (default " + DEFAULT_BUMP + ")."))
                 .addOption(text("--timeout", "Time limit, including the verification (default 10m)."));
         return Subcommands.group(NAME)
                 .addSubcommand("status", subcommand("Shows the state, the lag and the last verified revision."))

@@ -29,7 +29,8 @@ public final class CallOrigin {
     /** Caches {@link #remote}. A race only formats the same text twice. */
     private @Nullable String addressText;
 
-    private CallOrigin(@Nullable SocketAddress address, @Nullable String forwardedAddress, @Nullable String certificate) {
+    private CallOrigin(
+            @Nullable SocketAddress address, @Nullable String forwardedAddress, @Nullable String certificate) {
         this.address = address;
         this.forwardedAddress = forwardedAddress;
         this.certificate = certificate;

@@ -117,7 +117,10 @@ class ArchitectureTest {
     static final ArchRule onlyCodeThatOpensTheDiskEngineNamesIt = noClasses()
             .that()
             .resideOutsideOfPackages(
-                    "io.metastore.storage.engine", "io.metastore.server.bootstrap", "io.metastore.server.cli", "io.metastore.server.backup")
+                    "io.metastore.storage.engine",
+                    "io.metastore.server.bootstrap",
+                    "io.metastore.server.cli",
+                    "io.metastore.server.backup")
             .should()
             .dependOnClassesThat()
             .haveSimpleName("RocksEngine");

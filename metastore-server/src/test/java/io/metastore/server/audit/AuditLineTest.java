@@ -26,7 +26,10 @@ class AuditLineTest {
     private final CallRecord call = newCall();
 
     private static CallRecord newCall() {
-        return new CallRecord((record, result) -> {}, "m", CallOrigin.ofConnection(InetSocketAddress.createUnresolved("host", 1), "cn"));
+        return new CallRecord(
+                (record, result) -> {},
+                "m",
+                CallOrigin.ofConnection(InetSocketAddress.createUnresolved("host", 1), "cn"));
     }
 
     private static String lineOf(CallRecord record) {
@@ -39,22 +42,31 @@ class AuditLineTest {
 
     @Test
     void lineHasItsFieldsInOrder() {
-        String line = lineOf(call.user("\u00e4\"\n").event("cancel").watch(3, "compacted").request(get("k")).revision(7));
+        String line = lineOf(call.user("\u00e4\"\n")
+                .event("cancel")
+                .watch(3, "compacted")
+                .request(get("k"))
+                .revision(7));
 
         JsonObject json = JsonParser.parseString(line).getAsJsonObject();
-        assertThat(Instant.parse(json.get("time").getAsString())).isEqualTo(call.start().truncatedTo(ChronoUnit.MICROS));
+        assertThat(Instant.parse(json.get("time").getAsString()))
+                .isEqualTo(call.start().truncatedTo(ChronoUnit.MICROS));
         assertThat(json.get("micros").getAsLong()).isBetween(0L, call.elapsedNanos() / 1_000);
-        assertThat(line).isEqualTo("{\"time\":" + json.get("time")
-                + ",\"user\":\"\u00e4\\\"\\u000a\",\"certificate\":\"cn\",\"remote\":\"host:1\""
-                + ",\"method\":\"m\",\"event\":\"cancel\",\"watch\":3,\"keys\":[{\"key\":\"k\"}]"
-                + ",\"reason\":\"compacted\",\"revision\":7,\"micros\":" + json.get("micros")
-                + ",\"code\":\"Canceled\"}\n");
+        assertThat(line)
+                .isEqualTo("{\"time\":" + json.get("time")
+                        + ",\"user\":\"\u00e4\\\"\\u000a\",\"certificate\":\"cn\",\"remote\":\"host:1\""
+                        + ",\"method\":\"m\",\"event\":\"cancel\",\"watch\":3,\"keys\":[{\"key\":\"k\"}]"
+                        + ",\"reason\":\"compacted\",\"revision\":7,\"micros\":" + json.get("micros")
+                        + ",\"code\":\"Canceled\"}\n");
     }
 
     @Test
     void timeHasSixDecimalsAndMayGoBack() {
-        for (String time : List.of("2026-01-31T23:59:59.000042Z", "2026-02-01T00:00:00.000000Z", "2026-01-31T23:59:59.123456Z")) {
-            assertThat(AuditLine.ofLost(2, Instant.parse(time))).asString(UTF_8).isEqualTo("{\"time\":\"" + time + "\",\"lost\":2}\n");
+        for (String time :
+                List.of("2026-01-31T23:59:59.000042Z", "2026-02-01T00:00:00.000000Z", "2026-01-31T23:59:59.123456Z")) {
+            assertThat(AuditLine.ofLost(2, Instant.parse(time)))
+                    .asString(UTF_8)
+                    .isEqualTo("{\"time\":\"" + time + "\",\"lost\":2}\n");
         }
     }
 

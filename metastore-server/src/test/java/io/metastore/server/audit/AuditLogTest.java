@@ -279,7 +279,9 @@ class AuditLogTest {
         Path file = directory.resolve("audit.log");
         try (AuditLog log = log(file, 1 << 30, 0)) {
             put(log, "k0");
-            new CallRecord(log, "m", CallOrigin.ofConnection(null, null)).user(null).end(Status.Code.OK);
+            new CallRecord(log, "m", CallOrigin.ofConnection(null, null))
+                    .user(null)
+                    .end(Status.Code.OK);
             put(log, "k1");
         }
         List<String> lines = new ArrayList<>(Files.readAllLines(file));
@@ -354,8 +356,7 @@ class AuditLogTest {
             }
         };
         ByteArrayOutputStream taken = new ByteArrayOutputStream();
-        AuditLog log = new AuditLog(
-                () -> failures.get() == 0 ? full : taken, this::thread, 32 << 20);
+        AuditLog log = new AuditLog(() -> failures.get() == 0 ? full : taken, this::thread, 32 << 20);
         for (int i = 0; i < lines; i++) {
             put(log, "k" + i);
         }
@@ -366,7 +367,8 @@ class AuditLogTest {
         assertThat(failures).hasValue(1);
         long lost = log.lostLines();
         assertThat(lost).isBetween(2L, AuditLog.BATCH_BYTES / 100L);
-        List<String> written = taken.toString(StandardCharsets.UTF_8).strip().lines().toList();
+        List<String> written =
+                taken.toString(StandardCharsets.UTF_8).strip().lines().toList();
         assertThat(written).hasSize(1 + lines - (int) lost);
         assertThat(written.get(0)).endsWith("\"lost\":" + lost + "}");
         assertThat(written.get(1)).contains("\"key\":\"k" + lost + "\"");

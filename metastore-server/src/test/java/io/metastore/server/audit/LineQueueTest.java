@@ -10,11 +10,14 @@ class LineQueueTest {
     private static final int LINE_BYTES = 100;
 
     private final AtomicInteger notifications = new AtomicInteger();
-    private final LineQueue queue = new LineQueue(8 * (LINE_BYTES + LineQueue.OVERHEAD_BYTES), notifications::incrementAndGet);
+    private final LineQueue queue =
+            new LineQueue(8 * (LINE_BYTES + LineQueue.OVERHEAD_BYTES), notifications::incrementAndGet);
 
     /** Returns how many lines fitted. */
     private long offer(int lines) {
-        return IntStream.range(0, lines).filter(line -> queue.offer(new byte[LINE_BYTES])).count();
+        return IntStream.range(0, lines)
+                .filter(line -> queue.offer(new byte[LINE_BYTES]))
+                .count();
     }
 
     @Test

@@ -55,7 +55,8 @@ public final class BackupCommand {
 
     /** Runs the command and returns its exit code. */
     public static int run(List<String> arguments, PrintStream out, PrintStream err) {
-        return CommandRunner.run(spec(), arguments, out, err, options -> new BackupCommand(options, out, err).execute());
+        return CommandRunner.run(
+                spec(), arguments, out, err, options -> new BackupCommand(options, out, err).execute());
     }
 
     private void execute() throws IOException, ConfigException, StartException {
@@ -205,10 +206,7 @@ public final class BackupCommand {
                 .addOption(option("--prefix", String.class, "<prefix>", "Count only keys with this prefix."))
                 .addOption(option("--since", String.class, "<time>", "Search from this time on, such as '2h ago'."))
                 .addOption(option(
-                                "--limit",
-                                Integer.class,
-                                "<n>",
-                                "Number of revisions; default is " + DEFAULT_LIMIT + "."))
+                        "--limit", Integer.class, "<n>", "Number of revisions; default is " + DEFAULT_LIMIT + "."))
                 .addOption(tempDirOption());
         CommandSpec export = withTarget(command("Saves the latest state, a revision or a time as a snapshot file."))
                 .addOption(required(option("--output", Path.class, "<file>", "The new file.")));
@@ -245,8 +243,8 @@ public final class BackupCommand {
     private static CommandSpec withTarget(CommandSpec spec) {
         return spec.addOption(timeline())
                 .addOption(option("--to-revision", Long.class, "<n>", "The last revision to include."))
-                .addOption(
-                        option("--to-time", String.class, "<time>", "A time such as 2026-01-31T09:30:00Z or '10m ago'."));
+                .addOption(option(
+                        "--to-time", String.class, "<time>", "A time such as 2026-01-31T09:30:00Z or '10m ago'."));
     }
 
     private static CommandSpec undoSpec() {
@@ -255,8 +253,7 @@ public final class BackupCommand {
                 .addOption(required(option("--revision", Long.class, "<n>", "The revision to reverse.")))
                 .addOption(option("--prefix", String.class, "<prefix>", "Reverse only keys with this prefix."))
                 .addOption(flag("--apply", "Write the changes; default is to print the plan."))
-                .addOption(flag("--skip-cluster-check",
-                                "Accept a cluster ID or history that is not in the backup."))
+                .addOption(flag("--skip-cluster-check", "Accept a cluster ID or history that is not in the backup."))
                 .addOption(timeline())
                 .addOption(tempDirOption());
     }
@@ -267,9 +264,9 @@ public final class BackupCommand {
 
     private static OptionSpec timeline() {
         return option(
-                        "--timeline",
-                        String.class,
-                        "<n>",
-                        "A timeline's number or ID from 'backup list'; default is the current one.");
+                "--timeline",
+                String.class,
+                "<n>",
+                "A timeline's number or ID from 'backup list'; default is the current one.");
     }
 }

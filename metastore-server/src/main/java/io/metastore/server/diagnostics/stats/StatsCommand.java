@@ -171,21 +171,25 @@ public final class StatsCommand {
         if (response.body().contains(EtcdError.AUTH_NOT_ENABLED.text())) {
             return Optional.empty(); // auth is disabled; etcd's clients also continue without a token
         }
-        return Optional.of(field(bodyOf(response), "token").orElseThrow(() -> new IOException("no token in the member's response")));
+        return Optional.of(field(bodyOf(response), "token")
+                .orElseThrow(() -> new IOException("no token in the member's response")));
     }
 
     private static String bodyOf(HttpResponse<String> response) throws IOException {
         if (response.statusCode() == 200) {
             return response.body();
         }
-        throw new IOException(field(response.body(), "message").orElse(response.statusCode() + " " + response.body().strip()));
+        throw new IOException(field(response.body(), "message")
+                .orElse(response.statusCode() + " " + response.body().strip()));
     }
 
     /** Empty if the field is missing, or the body is no JSON object, such as a proxy's error page. */
     private static Optional<String> field(String body, String name) {
         try {
-            return JsonParser.parseString(body) instanceof JsonObject json && json.get(name) instanceof JsonPrimitive value
-                    ? Optional.of(value.getAsString()) : Optional.empty();
+            return JsonParser.parseString(body) instanceof JsonObject json
+                            && json.get(name) instanceof JsonPrimitive value
+                    ? Optional.of(value.getAsString())
+                    : Optional.empty();
         } catch (JsonParseException notJson) {
             return Optional.empty();
         }

@@ -23,7 +23,8 @@ public final class Auditor {
      * Creates the record of a new call, which is anonymous until identified.
      */
     public CallRecord begin(ServerCall<?, ?> call, Metadata headers) {
-        return new CallRecord(observer, call.getMethodDescriptor().getFullMethodName(), CallOrigin.of(call.getAttributes(), headers));
+        return new CallRecord(
+                observer, call.getMethodDescriptor().getFullMethodName(), CallOrigin.of(call.getAttributes(), headers));
     }
 
     /**

@@ -339,7 +339,8 @@ public final class KvService {
      */
     private RequestSampler.Caller callerOf(Answer answer) {
         try {
-            return new RequestSampler.Caller(answer.origin(), access.callerOf(answer.credentials()).user());
+            return new RequestSampler.Caller(
+                    answer.origin(), access.callerOf(answer.credentials()).user());
         } catch (EtcdException badToken) {
             return new RequestSampler.Caller(answer.origin(), "");
         }

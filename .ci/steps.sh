@@ -55,6 +55,16 @@ fails_with() {
   ! "${@:2}" >expected-failure.log 2>&1 && grep -q "$1" expected-failure.log
 }
 
+# Usage: manual_block PAGE HEADING [N]. Prints the Nth code block under a heading in docs/operations, with this suite's ports.
+manual_block() {
+  awk -v heading="$2" -v wanted="${3:-1}" '
+    /^```/ { inside = !inside; count += inside; next }
+    !inside && sub(/^#+ /, "") { here = ($0 == heading); count = 0 }
+    inside && here && count == wanted { print; found = 1 }
+    END { if (!found) print "echo the guide has no such block; false" }' "$root/docs/operations/$1.md" |
+    sed -E "s/:2379\b/:$port/g; s/:2380\b/:$((port + 1))/g"
+}
+
 # Starts a command as a single member on loopback that serves clients over TLS. Sets member to its PID.
 start_member() {
   local client=https://127.0.0.1:$port peer=http://127.0.0.1:$((port + 1))

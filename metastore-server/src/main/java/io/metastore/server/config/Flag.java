@@ -56,9 +56,8 @@ public enum Flag {
             MEMBER,
             UINT,
             "snapshot-count",
-            "10000",
-            "Log entries between Raft snapshots; 100000 unless set explicitly."
-                    + " A snapshot is also taken when the log has grown by 256 MiB."),
+            "100000",
+            "Log entries between Raft snapshots. A snapshot is also taken when the log has grown by 256 MiB."),
     HEARTBEAT_INTERVAL(MEMBER, UINT, "heartbeat-interval", "100", "Heartbeat interval in milliseconds."),
     ELECTION_TIMEOUT(MEMBER, UINT, "election-timeout", "1000", "Election timeout in milliseconds."),
     INITIAL_ELECTION_TICK_ADVANCE(
@@ -106,12 +105,13 @@ public enum Flag {
             "grpc-keepalive-min-time",
             "5s",
             "Minimum interval between client pings without TLS. Clients that ping more often are disconnected."),
+    /** The default is shorter than etcd's two hours, so that a dead client's watches are released promptly. */
     GRPC_KEEPALIVE_INTERVAL(
             MEMBER,
             DURATION,
             "grpc-keepalive-interval",
-            "2h",
-            "Idle time before the server pings a connection; 30s unless set explicitly, 0 disables pings."),
+            "30s",
+            "Idle time before the server pings a connection; 0 disables pings."),
     GRPC_KEEPALIVE_TIMEOUT(
             MEMBER,
             DURATION,

@@ -10,8 +10,6 @@ import java.time.Duration;
  * @param timeout time to wait for a ping response before closing; zero waits forever
  */
 public record KeepAlive(Duration minTime, Duration interval, Duration timeout) {
-    /** Shorter than etcd's two hours, so that a dead client's watches are released promptly. */
-    private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(30);
     /** grpc-go's minimum (google.golang.org/grpc, internal.KeepaliveMinServerPingTime). */
     private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
@@ -22,7 +20,7 @@ public record KeepAlive(Duration minTime, Duration interval, Duration timeout) {
         }
         return new KeepAlive(
                 typed.duration(Flag.GRPC_KEEPALIVE_MIN_TIME),
-                typed.options().isSet(Flag.GRPC_KEEPALIVE_INTERVAL) ? interval : DEFAULT_INTERVAL,
+                interval,
                 typed.duration(Flag.GRPC_KEEPALIVE_TIMEOUT));
     }
 }

@@ -84,9 +84,7 @@ public final class PrintedConfig {
                 config.discovery().isAsked() ? "" : config.initialCluster().toString();
             case INITIAL_ADVERTISE_PEER_URLS -> InitialCluster.texts(config.advertisePeerUrls());
             case ADVERTISE_CLIENT_URLS -> InitialCluster.texts(config.advertiseClientUrls());
-            case SNAPSHOT_COUNT -> String.valueOf(config.snapshotEntries());
             case QUOTA_BACKEND_BYTES -> String.valueOf(config.quotaBytes());
-            case GRPC_KEEPALIVE_INTERVAL -> config.keepAlive().interval().toNanos() + "ns";
             case CORS -> String.join(",", config.http().corsOrigins());
             default -> flag.defaultValue();
         };

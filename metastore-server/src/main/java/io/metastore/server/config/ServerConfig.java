@@ -73,9 +73,6 @@ public record ServerConfig(
     private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
     private static final Duration DEFAULT_PROGRESS_INTERVAL = Duration.ofMinutes(10);
     private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(50);
-    /** Default number of entries between snapshots, which are cheap but not free. */
-    private static final long DEFAULT_SNAPSHOT_ENTRIES = 100_000;
-
     private static final long MIN_MEMORY_BUDGET_BYTES = 32L << 20;
 
     /** Creates a configuration with the default RocksDB settings. */
@@ -338,9 +335,7 @@ public record ServerConfig(
                 typed.between(Flag.SNAPSHOT_TRANSFER_MEGABYTES, 0, 1 << 20) << 20,
                 heartbeat,
                 election,
-                options.isSet(Flag.SNAPSHOT_COUNT)
-                        ? typed.orElse(Flag.SNAPSHOT_COUNT, DEFAULT_SNAPSHOT_ENTRIES, Long.MAX_VALUE)
-                        : DEFAULT_SNAPSHOT_ENTRIES,
+                typed.orDefault(Flag.SNAPSHOT_COUNT, Long.MAX_VALUE),
                 quota == 0 ? DEFAULT_QUOTA_BYTES : quota,
                 (int) typed.between(Flag.MAX_REQUEST_BYTES, 1, 1 << 30),
                 (int) typed.between(Flag.MAX_TXN_OPS, 1, Integer.MAX_VALUE),

@@ -30,13 +30,8 @@ record TypedOptions(Options options, List<String> problems) {
 
     /** Parses an integer from 0 to {@code max}; 0 selects the flag's default. */
     long orDefault(Flag flag, long max) {
-        return orElse(flag, Long.parseLong(flag.defaultValue()), max);
-    }
-
-    /** Parses an integer from 0 to {@code max}; 0 selects {@code fallback}. */
-    long orElse(Flag flag, long fallback, long max) {
         long number = between(flag, 0, max);
-        return number == 0 ? fallback : number;
+        return number == 0 ? Long.parseLong(flag.defaultValue()) : number;
     }
 
     /** Parses an integer within inclusive bounds. */

@@ -13,7 +13,7 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the Java API of the releases at commits 6299a404, a10d2fc2 and c8131157. The test is in this module because it
+ * Checks the Java API of the releases in docs/reference/upgrade-notes.md. The test is in this module because it
  * depends on all other libraries.
  */
 class ReleasedApiTest {

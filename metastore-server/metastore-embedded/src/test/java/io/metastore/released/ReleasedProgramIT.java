@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles and runs a program written for release c8131157. It is a resource, so that refactorings leave it unchanged. */
+/** Compiles and runs a program written for preview C. It is a resource, so that refactorings leave it unchanged. */
 @Timeout(300)
 class ReleasedProgramIT {
     @Test

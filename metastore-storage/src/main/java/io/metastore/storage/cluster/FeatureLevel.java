@@ -2,10 +2,10 @@ package io.metastore.storage.cluster;
 
 /** Numbers the sets of log commands and stored formats. A cluster uses those of a level once all members support it. */
 public final class FeatureLevel {
-    /** Release a10d2fc2 and earlier, which build each revision on the heap. */
+    /** Members build each revision on the heap. */
     public static final int INITIAL = 1;
 
-    /** Release c8131157: standbys, revisions of any size, revision bumps in HashKV, and snapshots of the other engine. */
+    /** Standbys, revisions of any size, revision bumps in HashKV, and snapshots of the other engine. */
     public static final int STANDBY = 2;
 
     /** Members publish their levels and capacities, a data directory names its level, and backups use increment format 2. */

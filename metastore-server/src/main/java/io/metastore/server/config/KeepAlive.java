@@ -19,8 +19,6 @@ public record KeepAlive(Duration minTime, Duration interval, Duration timeout) {
             interval = MIN_INTERVAL;
         }
         return new KeepAlive(
-                typed.duration(Flag.GRPC_KEEPALIVE_MIN_TIME),
-                interval,
-                typed.duration(Flag.GRPC_KEEPALIVE_TIMEOUT));
+                typed.duration(Flag.GRPC_KEEPALIVE_MIN_TIME), interval, typed.duration(Flag.GRPC_KEEPALIVE_TIMEOUT));
     }
 }

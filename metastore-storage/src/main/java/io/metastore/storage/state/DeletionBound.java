@@ -9,7 +9,7 @@ import io.metastore.storage.mvcc.RangeSize;
 import java.util.List;
 
 /**
- * Estimates whether a member of release a10d2fc2 has the heap to apply a request's deletes. Thread-safe.
+ * Estimates whether a member at feature level 1 has the heap to apply a request's deletes. Thread-safe.
  *
  * @deprecated later releases apply any command in bounded memory
  */

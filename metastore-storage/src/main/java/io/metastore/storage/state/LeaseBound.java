@@ -5,7 +5,7 @@ import io.metastore.storage.mvcc.DbSize;
 import io.metastore.storage.mvcc.RangeSize;
 
 /**
- * Estimates whether a member of release a10d2fc2 has the heap to apply the revocation of a lease. Thread-safe.
+ * Estimates whether a member at feature level 1 has the heap to apply the revocation of a lease. Thread-safe.
  *
  * @deprecated later releases apply any command in bounded memory
  */

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An overflow file for a cache. A positional read from the page cache costs about a microsecond.
+ * An overflow file for a cache. A positional read from the page cache is one system call.
  * The file is unlinked, so it disappears however the process exits, and it is never fsynced.
  * Thread-safe.
  * <p>After an I/O error the file is disabled and the cache continues without it.

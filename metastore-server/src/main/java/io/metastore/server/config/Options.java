@@ -156,6 +156,10 @@ public final class Options {
         if (isSet(Flag.MAX_SNAPSHOTS)) {
             warnings.add("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
         }
+        if (isSet(Flag.V2_DEPRECATION)) {
+            warnings.add("--v2-deprecation is deprecated and scheduled for removal in v3.8."
+                    + " The default value is enforced, ignoring user input.");
+        }
         if (isSet(Flag.FEATURE_GATES)
                 && FeatureGates.problemWith(get(Flag.FEATURE_GATES)).isEmpty()) {
             FeatureGates gates = FeatureGates.parse(get(Flag.FEATURE_GATES));

@@ -132,6 +132,9 @@ class ArgumentsTest {
                 .isEmpty();
         assertThat(warnings("--max-snapshots=5"))
                 .containsExactly("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
+        assertThat(warnings("--v2-deprecation=write-only"))
+                .containsExactly("--v2-deprecation is deprecated and scheduled for removal in v3.8."
+                        + " The default value is enforced, ignoring user input.");
         assertThat(warnings("--pre-vote", "--compact-hash-check-time=60s", "--backend-batch-limit=0"))
                 .as("warnings for flags set to their defaults")
                 .isEmpty();

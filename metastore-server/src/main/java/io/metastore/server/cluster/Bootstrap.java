@@ -79,6 +79,9 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             }
         } catch (ConfigException wrong) {
             throw new StartException(String.valueOf(wrong.getMessage()), wrong);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartException("interrupted while fetching the cluster's member list", e);
         }
         return found;
     }
@@ -197,12 +200,10 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     private static Bootstrap joining(InitialCluster configured, List<URI> mine, PeerDialer dialer)
-            throws StartException {
+            throws StartException, InterruptedException {
         int expected = configured.peerUrlsByName().size();
         Set<String> failures = new LinkedHashSet<>();
-        MembersResponse cluster;
-        try {
-            cluster = PeerDiscovery.askUntil(
+        MembersResponse cluster = PeerDiscovery.askUntil(
                             dialer,
                             others(configured, mine),
                             response -> response.getMembersCount() == expected
@@ -215,10 +216,6 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                             "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
                                     + " the given URLs"
                                     + (failures.isEmpty() ? "" : ": " + String.join("; ", failures))));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new StartException("interrupted while fetching the cluster's member list", e);
-        }
         List<Member> members =
                 cluster.getMembersList().stream().map(Member::fromProto).toList();
         Member localMember = find(mine, cluster)
@@ -246,18 +243,15 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      * Checks that an initial member has not run before. After data loss it could vote twice in one term, and the quorum
      * relies on entries that it no longer has. Also checks that it would not form a second cluster beside a listed peer.
      */
-    private static void checkInitialPeers(Bootstrap found, List<URI> others, PeerDialer dialer) throws StartException {
+    private static void checkInitialPeers(Bootstrap found, List<URI> others, PeerDialer dialer) throws StartException, InterruptedException {
         if (found.founders.size() == 1) {
             return;
         }
         List<URI> foreign = new ArrayList<>();
-        for (URI url : others) {
-            MembersResponse cluster = PeerDiscovery.askIfRunning(dialer, url).orElse(null);
-            if (cluster == null) {
-                continue;
-            }
+        for (var peer : PeerDiscovery.askAllRunning(dialer, others).entrySet()) {
+            MembersResponse cluster = peer.getValue();
             if (cluster.getClusterId() != found.identity.clusterId()) {
-                foreign.add(url);
+                foreign.add(peer.getKey());
             } else if (cluster.getMembersList().stream()
                     .map(Member::fromProto)
                     .anyMatch(member -> member.id() == found.identity.memberId() && hasRun(member))) {

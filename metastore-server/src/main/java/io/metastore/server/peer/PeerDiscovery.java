@@ -8,6 +8,7 @@ import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.peer.PeerGrpc;
 import io.metastore.server.config.value.HostPort;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -16,10 +17,15 @@ import java.net.Socket;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -44,6 +50,8 @@ public final class PeerDiscovery {
 
     /** A rare form of certificate can fail one handshake on each side, which then changes its TLS provider. */
     private static final int TLS_ATTEMPTS = 3;
+
+    private static final int MAX_CONCURRENT_QUERIES = 8;
 
     private PeerDiscovery() {}
 
@@ -84,8 +92,33 @@ public final class PeerDiscovery {
         }
     }
 
+    /**
+     * The responses of the peers that are running, in the order of {@code urls}. The queries are concurrent, because a
+     * stopped peer uses up every timeout if a proxy accepts connections for it.
+     */
+    public static Map<URI, MembersResponse> askAllRunning(PeerDialer dialer, List<URI> urls)
+            throws InterruptedException {
+        ExecutorService threads = Executors.newFixedThreadPool(
+                MAX_CONCURRENT_QUERIES, new DefaultThreadFactory("metastore-discovery", true));
+        try {
+            List<Future<Optional<MembersResponse>>> queries = urls.stream()
+                    .map(url -> threads.submit(() -> askIfRunning(dialer, url)))
+                    .toList();
+            Map<URI, MembersResponse> responses = new LinkedHashMap<>();
+            for (int i = 0; i < urls.size(); i++) {
+                URI url = urls.get(i);
+                queries.get(i).get().ifPresent(response -> responses.put(url, response));
+            }
+            return responses;
+        } catch (ExecutionException failure) {
+            throw new IllegalStateException("cannot query the peers: " + failure.getCause(), failure);
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
     /** Queries a peer that may be down. If it times out but accepts connections, either side is only slow, so it gets longer. */
-    public static Optional<MembersResponse> askIfRunning(PeerDialer dialer, URI url) {
+    private static Optional<MembersResponse> askIfRunning(PeerDialer dialer, URI url) {
         long start = System.nanoTime();
         Optional<MembersResponse> response = askAny(dialer, List.of(url));
         boolean timedOut = response.isEmpty() && System.nanoTime() - start >= TIMEOUT.toNanos();

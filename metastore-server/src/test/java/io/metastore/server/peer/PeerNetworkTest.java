@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -56,6 +57,7 @@ class PeerNetworkTest {
     private final Set<Long> served = ConcurrentHashMap.newKeySet();
     private final Set<Long> withoutData = ConcurrentHashMap.newKeySet();
     private final Map<Long, Integer> requestCounts = new ConcurrentHashMap<>();
+    private volatile LongConsumer beforeMembersResponse = id -> {};
 
     @AfterEach
     void close() {
@@ -88,6 +90,7 @@ class PeerNetworkTest {
                     @Override
                     public MembersResponse members() {
                         requestCounts.merge(id, 1, Integer::sum);
+                        beforeMembersResponse.accept(id);
                         return MembersResponse.newBuilder()
                                 .setClusterId(clusterId)
                                 .addMembers(
@@ -124,6 +127,25 @@ class PeerNetworkTest {
         assertThat(PeerDiscovery.askAny(DIALER, List.of(url)))
                 .hasValueSatisfying(
                         members -> assertThat(members.getClusterId()).isEqualTo(1));
+    }
+
+    @Test
+    void silentPeerDoesNotDelayTheQueryOfTheNext() throws Exception {
+        URI silent = member(1, 11);
+        URI next = member(2, 12);
+        URI stopped = URI.create("http://127.0.0.1:" + FreePorts.next());
+        CompletableFuture<Void> nextQueried = new CompletableFuture<Void>().orTimeout(40, TimeUnit.SECONDS);
+        beforeMembersResponse = id -> {
+            if (id == 12) {
+                nextQueried.complete(null);
+            }
+            nextQueried.join();
+        };
+
+        Map<URI, MembersResponse> responses = PeerDiscovery.askAllRunning(DIALER, List.of(silent, stopped, next));
+
+        assertThat(responses.keySet()).containsExactly(silent, next);
+        assertThat(responses.values()).extracting(MembersResponse::getClusterId).containsExactly(1L, 2L);
     }
 
     @Test

@@ -73,8 +73,8 @@ public final class ProposalService implements PeerNetwork.Handler {
             reject(from, String.valueOf(unreadable.getMessage()), reply);
             return;
         }
-        if (entry.memberId() != from || entry.commands().isEmpty()) {
-            reject(from, "the entry is empty or belongs to another member", reply);
+        if (entry.memberId() != from) {
+            reject(from, "the entry belongs to another member", reply);
             return;
         }
         Status refusal = gate.refusal(entry);

@@ -22,6 +22,7 @@ import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.ClusterGrpc;
+import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
@@ -36,6 +37,7 @@ import io.metastore.api.rpc.MoveLeaderRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
@@ -107,6 +109,22 @@ class LocalClusterTest {
             assertThat(reported.poll(20, TimeUnit.SECONDS))
                     .as("at %s", member.name())
                     .isEqualTo("ttl 60");
+        }
+    }
+
+    /** Without a new entry, the follower waits for a timeout and keeps the snapshot that holds the old files. */
+    @Test
+    void defragmentationOfAnIdleFollowerCommitsAnEntry() throws Exception {
+        start(3);
+        var follower = MaintenanceGrpc.newBlockingStub(cluster.awaitFollower().channel());
+        StatusRequest status = StatusRequest.getDefaultInstance();
+        // Twice, because entries from the cluster's startup can arrive during the first round.
+        for (int round = 0; round < 2; round++) {
+            long before = follower.status(status).getRaftAppliedIndex();
+
+            follower.defragment(DefragmentRequest.getDefaultInstance());
+
+            assertThat(follower.status(status).getRaftAppliedIndex()).isGreaterThan(before);
         }
     }
 

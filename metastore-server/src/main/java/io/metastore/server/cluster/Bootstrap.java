@@ -204,18 +204,18 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         int expected = configured.peerUrlsByName().size();
         Set<String> failures = new LinkedHashSet<>();
         MembersResponse cluster = PeerDiscovery.askUntil(
-                            dialer,
-                            others(configured, mine),
-                            response -> response.getMembersCount() == expected
-                                    && find(mine, response)
-                                            .filter(known -> !hasRun(known))
-                                            .isPresent(),
-                            JOIN_TIMEOUT,
-                            failures::add)
-                    .orElseThrow(() -> new StartException(
-                            "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
-                                    + " the given URLs"
-                                    + (failures.isEmpty() ? "" : ": " + String.join("; ", failures))));
+                        dialer,
+                        others(configured, mine),
+                        response -> response.getMembersCount() == expected
+                                && find(mine, response)
+                                        .filter(known -> !hasRun(known))
+                                        .isPresent(),
+                        JOIN_TIMEOUT,
+                        failures::add)
+                .orElseThrow(() -> new StartException(
+                        "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
+                                + " the given URLs"
+                                + (failures.isEmpty() ? "" : ": " + String.join("; ", failures))));
         List<Member> members =
                 cluster.getMembersList().stream().map(Member::fromProto).toList();
         Member localMember = find(mine, cluster)
@@ -243,7 +243,8 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      * Checks that an initial member has not run before. After data loss it could vote twice in one term, and the quorum
      * relies on entries that it no longer has. Also checks that it would not form a second cluster beside a listed peer.
      */
-    private static void checkInitialPeers(Bootstrap found, List<URI> others, PeerDialer dialer) throws StartException, InterruptedException {
+    private static void checkInitialPeers(Bootstrap found, List<URI> others, PeerDialer dialer)
+            throws StartException, InterruptedException {
         if (found.founders.size() == 1) {
             return;
         }

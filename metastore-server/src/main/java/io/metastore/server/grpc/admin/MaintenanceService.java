@@ -189,8 +189,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                     AlarmResponse.parseFrom(((Outcome.Applied) outcome).body().toByteArray());
             client.onNext(responseAtHead().addAllAlarms(body.getAlarmsList()).build());
             client.onCompleted();
-        } catch (InvalidProtocolBufferException etcdFailure) {
-            client.onError(Status.INTERNAL.withCause(etcdFailure).asRuntimeException());
+        } catch (InvalidProtocolBufferException malformed) {
+            client.onError(Status.INTERNAL.withCause(malformed).asRuntimeException());
         }
     }
 

@@ -149,8 +149,8 @@ final class Logins {
                         .mergeFrom(committed.body().toByteArray())
                         .setHeader(parts.headers().at(committed.revision()))
                         .build();
-            } catch (InvalidProtocolBufferException etcdFailure) {
-                throw new IllegalStateException(etcdFailure);
+            } catch (InvalidProtocolBufferException malformed) {
+                throw new IllegalStateException(malformed);
             }
         });
     }

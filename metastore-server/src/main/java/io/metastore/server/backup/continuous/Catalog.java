@@ -99,7 +99,7 @@ final class Catalog {
 
     private void readChains(boolean verify, Progress progress) throws IOException {
         for (Location directory : found) {
-            Chain chain = Chain.read(directory, verify, progress, Set.of());
+            Chain chain = Chain.read(directory, verify, progress, Set.of(), Set.of());
             chains.add(chain);
             problemsBeside(directory).addAll(chain.problems());
             if (chain.ranges().isEmpty()) {

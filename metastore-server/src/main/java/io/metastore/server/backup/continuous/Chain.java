@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * A chain: one directory of a member's backup, with full snapshots and an unbroken sequence of {@link Increment}s,
@@ -47,14 +48,15 @@ final class Chain {
 
     /** Reads the chain mostly from its file names, without verifying the contents. */
     static Chain read(Location directory) throws IOException {
-        return read(directory, false, Progress.none(), Set.of());
+        return read(directory, false, Progress.none(), Set.of(), Set.of());
     }
 
     /**
      * @param verify whether to read all files and leave out the corrupt ones
      * @param corrupt files to leave out in any case
+     * @param suspect increments whose end is compared with the next one's start in any case
      */
-    static Chain read(Location directory, boolean verify, Progress progress, Set<Location> corrupt) throws IOException {
+    static Chain read(Location directory, boolean verify, Progress progress, Set<Location> corrupt, Set<Location> suspect) throws IOException {
         Chain chain = new Chain(directory);
         chain.readMarkers(); // before the listing, because the member may be adding files
         List<Location> files = new ArrayList<>();
@@ -73,7 +75,7 @@ final class Chain {
             chain.problems.add(directory.resolve(HEAD) + " is missing, so the newest increments may be missing too");
         }
         chain.readSnapshots(files, verify, progress);
-        chain.readIncrements(files, verify, progress);
+        chain.readIncrements(files, verify, progress, suspect);
         return chain;
     }
 
@@ -182,7 +184,7 @@ final class Chain {
         }
     }
 
-    private void readIncrements(List<Location> files, boolean verify, Progress progress) throws IOException {
+    private void readIncrements(List<Location> files, boolean verify, Progress progress, Set<Location> suspect) throws IOException {
         List<Increment> increments =
                 files.stream().filter(Increment::matches).map(Increment::new).toList();
         long newest =
@@ -196,7 +198,7 @@ final class Chain {
         }
         do {
             increments = withoutFailed(increments);
-        } while (!trySplit(increments, verify));
+        } while (!trySplit(increments, each -> verify || suspect.contains(each.file())));
         reportGaps();
     }
 
@@ -225,14 +227,14 @@ final class Chain {
     }
 
     /** Splits the increments at gaps. Returns false if that reveals a corrupt one. */
-    private boolean trySplit(List<Increment> increments, boolean compareFooters) throws IOException {
+    private boolean trySplit(List<Increment> increments, Predicate<Increment> compareFooters) throws IOException {
         ranges.clear();
         spans.clear();
         try {
             int from = 0;
             for (int to = 1; to <= increments.size(); to++) {
                 Increment last = increments.get(to - 1);
-                if (to == increments.size() || !follows(increments.get(to), last, compareFooters)) {
+                if (to == increments.size() || !follows(increments.get(to), last, compareFooters.test(last))) {
                     add(LogRange.of(increments.subList(from, to)));
                     from = to;
                 }

@@ -2,7 +2,6 @@ package io.metastore.server.backup.continuous;
 
 import com.google.common.io.ByteStreams;
 import io.metastore.server.backup.store.Location;
-import io.metastore.server.backup.store.StoreUnavailableException;
 import io.metastore.server.backup.store.Upload;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
@@ -10,7 +9,6 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -93,16 +91,6 @@ final class Increment {
 
     InSync inSync() throws IOException {
         return footer().inSync();
-    }
-
-    /** Whether the file now ends at another position than when this object wrote or read it. */
-    boolean isReplaced() throws IOException {
-        try {
-            return !new Increment(file).end().equals(end());
-        } catch (IOException unreadable) {
-            StoreUnavailableException.propagate(unreadable);
-            return !(unreadable instanceof NoSuchFileException);
-        }
     }
 
     /** The reason why an earlier read failed. */

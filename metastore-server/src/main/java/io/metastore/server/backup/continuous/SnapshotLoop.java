@@ -146,6 +146,9 @@ final class SnapshotLoop implements Runnable {
             try (ReadAhead reads = new ReadAhead(needed, "checking", Progress.none())) {
                 for (int i = 0; i < needed.size() && stopped.getCount() > 0; i++) {
                     reads.next();
+                    if (i > 0 && !needed.get(i).start().equals(needed.get(i - 1).end())) {
+                        throw new IOException("gap before " + needed.get(i).file());
+                    }
                 }
             }
             directory.markLatest(chain.directory());

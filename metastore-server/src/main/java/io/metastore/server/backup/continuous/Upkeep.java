@@ -40,6 +40,9 @@ final class Upkeep {
     /** Files that failed their checksum. Later runs read only names and footers, and would miss that. */
     private final Set<Location> corrupt = new HashSet<>();
 
+    /** Increments that a delayed upload may have replaced. They are intact, but the next one may not continue them. */
+    private final Set<Location> suspect = new HashSet<>();
+
     /** Each attempt downloads a snapshot, so a refused one is not repeated in every run. */
     private int runsWithoutPruning;
 
@@ -117,15 +120,20 @@ final class Upkeep {
         long written = open == null ? 0 : open.writtenIndex();
         // Some stores ignore If-None-Match.
         Increment contested = open == null ? null : open.contested();
-        if (contested != null && contested.isReplaced()) {
-            corrupt.add(contested.file());
+        if (contested != null) {
+            suspect.add(contested.file());
         }
         List<Chain> chains = new ArrayList<>();
         for (Location each : directories) {
-            chains.add(Chain.read(each, verifyNext, Progress.none(), corrupt));
+            chains.add(Chain.read(each, verifyNext, Progress.none(), corrupt, suspect));
         }
         if (verifyNext) {
-            chains.forEach(chain -> corrupt.addAll(chain.corruptFiles()));
+            for (Chain chain : chains) {
+                corrupt.addAll(chain.corruptFiles());
+                for (LogRange range : chain.ranges()) {
+                    suspect.add(Lists.reverse(range.increments()).get(0).file());
+                }
+            }
             verifyNext = false;
         }
         directory.requireMounted();

@@ -137,8 +137,9 @@ class RestrictedBucketTest {
         assertThat(conditional.values()).hasSizeGreaterThan(1).containsOnly(true);
     }
 
-    @Test
-    void replacedIncrementCausesANewSnapshotWhereConditionsAreRejected() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void replacedIncrementCausesANewSnapshotWhereConditionsAreRejected(boolean restarts) throws IOException {
         s3.rule = (exchange, key) -> exchange.getRequestHeaders().containsKey("If-None-Match") ? 501 : 0;
         store.config = new BackupConfig(scratch, Duration.ofMillis(50), Duration.ofDays(1), Duration.ofDays(7));
         start();
@@ -146,11 +147,23 @@ class RestrictedBucketTest {
         store.stopBackup();
         Set<String> earlier = Set.copyOf(s3.objects.keySet());
         start();
-        store.putEach("b", "c", "d");
+        store.awaitBackup(); // adds an empty increment, whose mere absence would be no gap
+        store.putEach("late-key", "c", "d");
         List<String> added = s3.objects.keySet().stream()
                 .filter(key -> key.endsWith(".inc") && !earlier.contains(key))
                 .toList();
-        s3.objects.put(added.get(0), s3.objects.get(added.get(added.size() - 1)));
+        byte[] late = added.stream()
+                .map(s3.objects::get)
+                .filter(file -> new String(file, StandardCharsets.ISO_8859_1).contains("late-key"))
+                .findFirst()
+                .orElseThrow();
+        if (restarts) {
+            store.stopBackup();
+        }
+        s3.objects.put(added.get(0), late);
+        if (restarts) {
+            start();
+        }
 
         Eventually.await(
                 BackedUpStore.BOUND,
@@ -158,8 +171,12 @@ class RestrictedBucketTest {
                 () -> s3.objects.keySet().stream()
                                 .filter(key -> key.endsWith(".db"))
                                 .count()
-                        == 2);
+                        >= 2);
         awaitGauge("gaps", 1);
+        try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
+            Catalog verified = Catalog.read(List.of(storage.root()), true, Progress.none());
+            assertThat(new History(verified, History.CURRENT).latest().revision()).isEqualTo(5);
+        }
     }
 
     private void awaitGauge(String name, int value) {

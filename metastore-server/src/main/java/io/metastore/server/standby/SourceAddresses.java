@@ -31,8 +31,11 @@ import org.slf4j.LoggerFactory;
 final class SourceAddresses {
     private static final Logger LOG = LoggerFactory.getLogger(SourceAddresses.class);
 
-    /** Covers three lost SYN packets. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(8);
+    /**
+     * Covers one lost SYN packet. It must end before the kernel's own timeout, 3 s at the lowest {@code tcp_syn_retries},
+     * which Java reports with the same exception as a refusal.
+     */
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final Path file;
     private final List<String> configured;

@@ -2,11 +2,10 @@ package io.metastore.server.standby;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.process.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -20,11 +19,8 @@ class SourceAddressesTest {
     Path dataDir;
 
     @Test
-    void refusedConnectionProvesTheSourceLost() throws IOException {
-        try (Socket bound = new Socket()) {
-            bound.bind(new InetSocketAddress("127.0.0.1", 0));
-            assertThat(signOfLife(bound.getLocalPort())).isEmpty();
-        }
+    void refusedConnectionProvesTheSourceLost() {
+        assertThat(signOfLife(FreePorts.next())).isEmpty();
     }
 
     /** Linux drops connection requests while the accept queue is full, as a partition does. */

@@ -24,6 +24,7 @@ import io.metastore.storage.mvcc.ResponseBody;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,8 +50,8 @@ final class Pages {
      * Compares at the source's current revision. If a compaction passes it, the remaining keys are compared at a later one,
      * so that a comparison may take longer than the source keeps its history.
      */
-    static HashComparison compare(MvccStore store, Source source) {
-        long first = commonRevision(store, source);
+    static HashComparison compare(MvccStore store, Source source, Supplier<Optional<String>> obstacle) {
+        long first = commonRevision(store, source, obstacle);
         long revision = first;
         Key from = Key.of(Source.LOWEST_KEY);
         while (from != null) {
@@ -60,7 +61,7 @@ final class Pages {
                     ours == null ? Optional.empty() : read(source, requestFor(from, ours, revision), ours.body());
             source.scope().sleep(Duration.ofNanos(IDLE_FACTOR * (System.nanoTime() - start)));
             if (ours == null || theirs.isEmpty()) {
-                revision = commonRevision(store, source);
+                revision = commonRevision(store, source, obstacle);
             } else if (theirs.get().equals(decode(ours.body()))) {
                 from = ours.next();
             } else {
@@ -74,9 +75,9 @@ final class Pages {
         return Verifier.result(first, true);
     }
 
-    private static long commonRevision(MvccStore store, Source source) {
+    private static long commonRevision(MvccStore store, Source source, Supplier<Optional<String>> obstacle) {
         long revision = source.current().getRevision();
-        Verifier.awaitRevision(store, source, revision);
+        Verifier.awaitRevision(store, source, revision, obstacle);
         return revision;
     }
 

@@ -65,7 +65,7 @@ final class PreviousStates {
     }
 
     /** Returns once the state is durable. The file of an earlier attempt stays, because it has the older leases and users. */
-    void save(StateMachine state, LocalSpace space, Scope scope) {
+    synchronized void save(StateMachine state, LocalSpace space, Scope scope) {
         Path file = fileOf(state);
         try {
             requireCapacity(state, space, 0);

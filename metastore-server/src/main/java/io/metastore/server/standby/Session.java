@@ -61,6 +61,7 @@ final class Session {
     private volatile boolean following;
     private volatile boolean compared;
     private volatile boolean saved;
+    private volatile long waitingBytes;
     private volatile long sourceRevision;
     private volatile Duration seedTime = Duration.ZERO;
     private volatile boolean awaitsFirstAuthCheck;
@@ -84,7 +85,7 @@ final class Session {
         this.verifyInterval = verifyInterval;
         leases = new LeaseSync(state.leases(), log, space);
         auth = new AuthSync(state.auth(), log, space);
-        verifier = new Verifier(state.store(), log, this::saveAtFirstMismatch);
+        verifier = new Verifier(state.store(), log, this::saveAtFirstMismatch, this::shortage);
     }
 
     boolean isSeeding() {
@@ -242,6 +243,7 @@ final class Session {
     private void awaitAdmission(long bytes, Runnable freeLeases) {
         scope.until(() -> !awaitsFirstAuthCheck || problems.containsKey(AUTH_TASK));
         for (Optional<String> reason = obstacle(bytes); reason.isPresent(); reason = obstacle(bytes)) {
+            waitingBytes = bytes;
             report(KEYS_TASK, reason.get());
             if (space.excessLeases().isPresent()) {
                 freeLeases.run();
@@ -249,6 +251,11 @@ final class Session {
             scope.sleep(POLL_INTERVAL);
         }
         problems.remove(KEYS_TASK);
+    }
+
+    /** Returns the lack of space for which copying is paused, if any. */
+    private Optional<String> shortage() {
+        return problems.containsKey(KEYS_TASK) ? space.shortage(waitingBytes) : Optional.empty();
     }
 
     /** A user whom the source may have removed must not read new values. */
@@ -293,15 +300,15 @@ final class Session {
         if (state.standby().getMismatchRevision() != 0) {
             return;
         }
-        if (!compared && !saved && seedTime.isZero()) {
-            if (!problems.containsKey(KEYS_TASK) || problems.containsKey(AUTH_TASK)) {
-                return;
-            }
+        if (compared || saved || !seedTime.isZero()) {
+            verifier.followCompaction(source, () -> {});
+        } else if (shortage().isPresent() && !problems.containsKey(AUTH_TASK)) {
             // A full standby cannot catch up for a comparison unless it compacts.
-            files.previous().save(state, space, scope);
-            saved = true;
+            verifier.followCompaction(source, () -> {
+                files.previous().save(state, space, scope);
+                saved = true;
+            });
         }
-        verifier.followCompaction(source);
     }
 
     private void startTasks() {

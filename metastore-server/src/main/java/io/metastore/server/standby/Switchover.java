@@ -207,7 +207,7 @@ final class Switchover {
                 throw stillWritten();
             }
         }
-        session.verifier.followCompaction(source);
+        session.verifier.followCompaction(source, () -> {});
         if (countsKeys && source.countKeys(revision) != state.store().count(KeyRange.ALL, revision)) {
             throw new StandbyException(
                     "the standby and its source have different numbers of keys at revision " + revision);

@@ -6,8 +6,10 @@ import io.metastore.api.rpc.HashKVResponse;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,7 +19,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Verifier {
     private static final Logger LOG = LoggerFactory.getLogger(Verifier.class);
-    private static final Duration STALL = Duration.ofMinutes(1);
     private static final int ATTEMPTS = 2;
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
     private static final Duration RECENT = Duration.ofMinutes(10);
@@ -28,21 +29,26 @@ final class Verifier {
     private final MvccStore store;
     private final StepLog log;
     private final Runnable onMismatch;
+    private final Supplier<Optional<String>> obstacle;
 
     /** The local hash uses the source's compact revision, so the standby must not compact further meanwhile. */
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private volatile OptionalLong matchedNanos = OptionalLong.empty();
 
-    /** @param onMismatch runs before a mismatch is committed */
-    Verifier(MvccStore store, StepLog log, Runnable onMismatch) {
+    /**
+     * @param onMismatch runs before a mismatch is committed
+     * @param obstacle returns why the standby cannot catch up, if so
+     */
+    Verifier(MvccStore store, StepLog log, Runnable onMismatch, Supplier<Optional<String>> obstacle) {
+        this.obstacle = obstacle;
         this.onMismatch = onMismatch;
         this.store = store;
         this.log = log;
     }
 
     /** Does nothing during a hash. No cheap call reports the compact revision, so this searches for it with empty reads. */
-    void followCompaction(Source source) {
+    void followCompaction(Source source, Runnable beforeCompacting) {
         if (!lock.tryLock()) {
             return;
         }
@@ -61,6 +67,7 @@ final class Verifier {
                 }
             }
             if (readable > compacted) {
+                beforeCompacting.run();
                 log.commit(StandbyStep.newBuilder().setCompact(readable));
             }
         } finally {
@@ -73,15 +80,15 @@ final class Verifier {
         matchedNanos = OptionalLong.empty(); // also if the comparison fails
         if (isSmall(source)) {
             source.scope().locked(lock, () -> {
-                HashComparison result = compareHashes(store, source);
+                HashComparison result = compareHashes(store, source, obstacle);
                 for (int attempt = 1; !result.getEqual() && attempt < ATTEMPTS; attempt++) {
                     source.scope().sleep(RETRY_PAUSE);
-                    result = compareHashes(store, source);
+                    result = compareHashes(store, source, obstacle);
                 }
                 commit(result);
             });
         } else {
-            commit(Pages.compare(store, source));
+            commit(Pages.compare(store, source, obstacle));
         }
     }
 
@@ -107,7 +114,7 @@ final class Verifier {
     }
 
     /** Use it only on a source that is small or fenced. */
-    static HashComparison compareHashes(MvccStore store, Source source) {
+    static HashComparison compareHashes(MvccStore store, Source source, Supplier<Optional<String>> obstacle) {
         source.current();
         HashKVResponse theirs = source.hash();
         long revision = theirs.getHashRevision();
@@ -115,7 +122,7 @@ final class Verifier {
             throw new StandbyException(
                     "the standby has compacted further than the source, to revision " + store.compactedRevision());
         }
-        awaitRevision(store, source, revision);
+        awaitRevision(store, source, revision, obstacle);
         int ours = store.hashKv(revision, theirs.getCompactRevision());
         // Without live keys, etcd also hashes compacted records that it has not erased.
         boolean equal = ours == theirs.getHash()
@@ -134,19 +141,17 @@ final class Verifier {
         return result(revision, equal);
     }
 
-    /** Gives up if copying stalls, because the caller's locks may hold back the compaction that would resume it. */
-    static void awaitRevision(MvccStore store, Source source, long revision) {
-        while (store.currentRevision() < revision) {
-            long before = store.currentRevision();
-            long start = System.nanoTime();
-            source.scope()
-                    .until(() -> store.currentRevision() > before
-                            || store.currentRevision() >= revision
-                            || System.nanoTime() - start > STALL.toNanos());
-            if (store.currentRevision() == before && before < revision) {
-                throw new StandbyException("the standby has stalled at revision " + before + " of " + revision);
+    /** Gives up at an obstacle, because the caller's locks may hold back the compaction that would remove it. */
+    static void awaitRevision(MvccStore store, Source source, long revision, Supplier<Optional<String>> obstacle) {
+        source.scope().until(() -> {
+            if (store.currentRevision() >= revision) {
+                return true;
             }
-        }
+            obstacle.get().ifPresent(reason -> {
+                throw new StandbyException("revision " + revision + " is not copied: " + reason);
+            });
+            return false;
+        });
     }
 
     static HashComparison result(long revision, boolean equal) {

@@ -14,6 +14,7 @@ import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.MemberAddRequest;
@@ -30,6 +31,8 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.FreePorts;
+import io.metastore.storage.backup.EtcdSnapshotReader;
+import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
@@ -41,6 +44,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -374,6 +378,30 @@ class StandbyTest {
             assertThat(joined.digest(directory)).isEqualTo(theirs.digest(directory));
             assertThat(joined.command("promote", "--fence").text()).startsWith("Promoted at revision 4");
         }
+    }
+
+    @Test
+    void fullStandbySavesItsStateAndCompactsWithoutAComparison() throws Exception {
+        theirs.put("a", "2");
+        follow();
+        ours.alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE, 1);
+        standby.close();
+        theirs.put("b", "1");
+        standby.start();
+        ours.await(status -> status.getError().contains("cannot verify: revision 4 is not copied"));
+        assertThat(ours.status().getPreviousStatesList()).isEmpty();
+
+        theirs.compact(3);
+        RangeRequest old = RangeRequest.newBuilder().setKey(Client.bytes("a")).setRevision(2).setSerializable(true).build();
+        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> direct(0).range(old)).hasMessageContaining("compacted"));
+        List<String> saved = new ArrayList<>();
+        try (BoltFile file = BoltFile.open(standby.dataDir(0).resolve("member/standby-previous/revision-3.db"))) {
+            new EtcdSnapshotReader(file).history((revision, deleted, value) -> saved.add(KeyValue.parseFrom(value).getValue().toStringUtf8()));
+        }
+        assertThat(saved).containsExactly("1", "2");
+
+        ours.disarm();
+        ours.awaitVerified(4);
     }
 
     @Test

@@ -233,11 +233,12 @@ final class Timeline {
         return null;
     }
 
-    /** Returns the timeline that the restore or rollback names as its source. */
+    /** Returns the timeline that the restore or rollback names as its source, unless clones share that name. */
     Optional<Timeline> parentAmong(List<Timeline> earlier) {
-        return origin.flatMap(fork -> Lists.reverse(earlier).stream()
-                .filter(other -> other.hasLineage(fork.parent()))
-                .findFirst());
+        List<Timeline> named = earlier.stream()
+                .filter(other -> origin.isPresent() && other.hasLineage(origin.get().parent()))
+                .toList();
+        return named.size() == 1 ? Optional.of(named.get(0)) : Optional.empty();
     }
 
     /** The last revision that this timeline is known to share with its parent, or 0. */

@@ -22,7 +22,10 @@ final class Backoff {
     }
 
     long nextNanos() {
-        long now = System.nanoTime();
+        return nextNanos(System.nanoTime());
+    }
+
+    long nextNanos(long now) {
         pauseNanos = now - failedNanos > RESET_PAUSES * maxNanos
                 ? MIN_NANOS
                 : Math.max(MIN_NANOS, Math.min(maxNanos, 2 * pauseNanos));

@@ -35,15 +35,22 @@ final class SnapshotLoop implements Runnable {
     private final InstantSource clock;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Backoff backoff = new Backoff();
-
-    /** If listings lag behind writes, every snapshot seems lost, and frequent ones would fill the store. */
-    private final Backoff repairs = new Backoff(Duration.ofHours(1));
-
+    private final Repairs repairs = new Repairs();
     private final Activity activity = new Activity();
     private final AtomicInteger stalls = new AtomicInteger();
     private final Upkeep upkeep;
     private volatile @Nullable SnapshotCopy copy;
     private volatile boolean failing;
+
+    /** If listings lag behind writes, every snapshot seems lost, and frequent ones would fill the store. */
+    static final class Repairs {
+        private final Backoff pauses = new Backoff(Duration.ofHours(1));
+
+        /** Returns when to take a snapshot after a loss, which is never later than without the loss. */
+        long dueNanos(long now, long scheduled) {
+            return now + Math.min(pauses.nextNanos(now), scheduled - now);
+        }
+    }
 
     SnapshotLoop(
             BackupConfig config,
@@ -125,7 +132,7 @@ final class SnapshotLoop implements Runnable {
                 boolean wasRestorable = chain != null && chain.isRestorable();
                 upkeep.runIfDue();
                 if (chain != null && wasRestorable && !chain.isRestorable()) {
-                    snapshotDue = System.nanoTime() + repairs.nextNanos();
+                    snapshotDue = repairs.dueNanos(System.nanoTime(), snapshotDue);
                 }
             }
         }

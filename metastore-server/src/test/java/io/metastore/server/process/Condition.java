@@ -3,6 +3,7 @@ package io.metastore.server.process;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -28,6 +29,13 @@ public enum Condition {
 
     public static Condition selected() {
         return valueOf(System.getProperty("condition", "NONE").toUpperCase(Locale.ROOT));
+    }
+
+    /** The conditions for a parameterized test: each one with {@code -Dconditions=all}, or else the selected one. */
+    public static List<Condition> requested() {
+        return "all".equals(System.getProperty("conditions"))
+                ? List.copyOf(EnumSet.complementOf(EnumSet.of(NONE)))
+                : List.of(selected());
     }
 
     /** The memory of the machine, if the condition sets it. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.metastore.server.process.Binaries;
+import io.metastore.server.process.Condition;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
@@ -26,13 +27,13 @@ final class Sites implements AutoCloseable {
     private final Program metastore;
     private List<String> flags = List.of();
 
-    Sites(Path directory, int members, String engine) {
+    Sites(Path directory, int members, String engine, Condition condition) {
         this.directory = directory;
         metastore = Binaries.metastore()
                 .withFlags(
                         "--memory-budget=268435456", "--standby-verify-interval=200ms", "--storage-engine=" + engine);
-        source = new ProcessMember(etcd(), directory.resolve("source"));
-        standby = new ProcessCluster(metastore, directory.resolve("standby"), members);
+        source = new ProcessMember(etcd(), directory.resolve("source")).under(condition);
+        standby = ProcessCluster.of(metastore, directory.resolve("standby"), members, member -> member.under(condition));
         theirs = new Client(List.of(source.clientUrl()));
         ours = new Client(Members.ofProcesses(standby).urls());
     }

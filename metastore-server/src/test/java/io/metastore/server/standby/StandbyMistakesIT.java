@@ -14,6 +14,7 @@ import io.metastore.api.standby.PromoteRequest;
 import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.api.standby.StandbyStatusResponse.State;
 import io.metastore.internal.remote.CallException;
+import io.metastore.server.process.Condition;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.process.ProcessMember;
@@ -27,9 +28,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Mixes an operator's mistakes with crashes, on a packaged standby of etcd. A standby that has stopped or was promoted is
@@ -49,6 +51,7 @@ class StandbyMistakesIT {
     /** The keys that the standby had before the step. No client deletes them. */
     private List<String> copied;
 
+    private Condition condition;
     private Sites sites;
     private Path olderSource;
     private long sourceClusterId;
@@ -62,8 +65,11 @@ class StandbyMistakesIT {
         }
     }
 
-    @Test
-    void noMistakeLosesDataOrLeavesTwoWritableClusters() {
+    @ParameterizedTest
+    @MethodSource("io.metastore.server.process.Condition#requested")
+    void noMistakeLosesDataOrLeavesTwoWritableClusters(Condition requested) {
+        condition = requested;
+        System.out.println("condition " + condition);
         step("crash", this::crash);
         step("restore-source", () -> restoreSource(true));
         step("restore-source-without-trace", () -> restoreSource(false));
@@ -93,7 +99,7 @@ class StandbyMistakesIT {
             sites = new Sites(
                     directory.resolve("sites" + counter),
                     Integer.getInteger("mistakes.members", 1),
-                    random.nextBoolean() ? "rocksdb" : "memory");
+                    random.nextBoolean() ? "rocksdb" : "memory", condition);
             sites.source.start();
             needsNewSites = false;
         }

@@ -13,6 +13,7 @@ import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
 import io.metastore.server.files.FileTrees;
+import io.metastore.server.process.Condition;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.process.ProcessCluster;
@@ -45,12 +46,12 @@ final class BackedUpCluster implements AutoCloseable {
     private final ProcessCluster cluster;
     private final Map<ProcessMember, String> metricsUrls = new HashMap<>();
 
-    BackedUpCluster(Program program, Path directory, int size) {
+    BackedUpCluster(Program program, Path directory, int size, Condition condition) {
         TestCa ca = new TestCa(directory, "cluster");
         TestCa.Issued issued = ca.issue("member");
         cluster = ProcessCluster.of(program, directory, size, member -> {
             metricsUrls.put(member, "http://127.0.0.1:" + FreePorts.next());
-            member.runBy(program.withFlags(
+            member.under(condition).runBy(program.withFlags(
                             "--memory-budget=268435456",
                             "--backup-interval=200ms",
                             "--listen-metrics-urls=" + metricsUrls.get(member)))

@@ -30,9 +30,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Mixes mistakes around a continuous backup with crashes. {@code -Dmistakes.members} sets the cluster's size. */
 @Tag("compat")
@@ -51,6 +52,7 @@ class BackupMistakesIT {
     /** The member directories of the cluster, and of those that it was restored from. */
     private final Set<String> family = new HashSet<>();
 
+    private Condition condition;
     private FakeS3 s3;
     private Program program;
     private BackedUpCluster cluster;
@@ -66,8 +68,11 @@ class BackupMistakesIT {
         }
     }
 
-    @Test
-    void backupSurvivesMistakesAndCrashes() throws Exception {
+    @ParameterizedTest
+    @MethodSource("io.metastore.server.process.Condition#requested")
+    void backupSurvivesMistakesAndCrashes(Condition requested) throws Exception {
+        condition = requested;
+        System.out.println("condition " + condition);
         try (Closer closer = Closer.create()) {
             s3 = new FakeS3(null);
             closer.register(s3::close);
@@ -96,7 +101,7 @@ class BackupMistakesIT {
     }
 
     private int s3Port(Closer closer) throws IOException {
-        Optional<SlowLink.Shape> shape = Condition.selected().link();
+        Optional<SlowLink.Shape> shape = condition.link();
         if (shape.isEmpty()) {
             return s3.port();
         }
@@ -117,7 +122,7 @@ class BackupMistakesIT {
     }
 
     private BackedUpCluster newCluster(int size) throws IOException {
-        return new BackedUpCluster(program, Files.createTempDirectory(directory, "cluster"), size);
+        return new BackedUpCluster(program, Files.createTempDirectory(directory, "cluster"), size, condition);
     }
 
     private void begin(BackedUpCluster started, String url) throws Exception {

@@ -680,10 +680,11 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <test>ConditionsIT</test>
+                  <test>ConditionsIT,*MistakesIT</test>
                   <reportNameSuffix>conditions</reportNameSuffix>
                   <systemPropertyVariables>
                     <conditions>all</conditions>
+                    <mistakes.steps>13</mistakes.steps>
                   </systemPropertyVariables>
                 </configuration>
               </execution>

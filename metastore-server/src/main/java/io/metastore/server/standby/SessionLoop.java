@@ -215,7 +215,8 @@ final class SessionLoop implements AutoCloseable {
             if (source.current().getRevision() != revision) {
                 throw new StandbyException("the source takes writes again");
             }
-            HashComparison result = Verifier.compareHashes(state.store(), source, () -> Optional.of("the source takes writes again"));
+            HashComparison result =
+                    Verifier.compareHashes(state.store(), source, () -> Optional.of("the source takes writes again"));
             lifetime.await(replica.proposer()
                             .submit(new Command.Standby(StandbyStep.newBuilder()
                                     .setComparison(result)

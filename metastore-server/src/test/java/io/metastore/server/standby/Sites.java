@@ -33,7 +33,8 @@ final class Sites implements AutoCloseable {
                 .withFlags(
                         "--memory-budget=268435456", "--standby-verify-interval=200ms", "--storage-engine=" + engine);
         source = new ProcessMember(etcd(), directory.resolve("source")).under(condition);
-        standby = ProcessCluster.of(metastore, directory.resolve("standby"), members, member -> member.under(condition));
+        standby =
+                ProcessCluster.of(metastore, directory.resolve("standby"), members, member -> member.under(condition));
         theirs = new Client(List.of(source.clientUrl()));
         ours = new Client(Members.ofProcesses(standby).urls());
     }

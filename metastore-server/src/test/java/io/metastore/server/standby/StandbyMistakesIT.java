@@ -99,7 +99,8 @@ class StandbyMistakesIT {
             sites = new Sites(
                     directory.resolve("sites" + counter),
                     Integer.getInteger("mistakes.members", 1),
-                    random.nextBoolean() ? "rocksdb" : "memory", condition);
+                    random.nextBoolean() ? "rocksdb" : "memory",
+                    condition);
             sites.source.start();
             needsNewSites = false;
         }

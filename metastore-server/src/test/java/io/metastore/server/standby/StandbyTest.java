@@ -392,11 +392,18 @@ class StandbyTest {
         assertThat(ours.status().getPreviousStatesList()).isEmpty();
 
         theirs.compact(3);
-        RangeRequest old = RangeRequest.newBuilder().setKey(Client.bytes("a")).setRevision(2).setSerializable(true).build();
-        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> direct(0).range(old)).hasMessageContaining("compacted"));
+        RangeRequest old = RangeRequest.newBuilder()
+                .setKey(Client.bytes("a"))
+                .setRevision(2)
+                .setSerializable(true)
+                .build();
+        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> direct(0).range(old))
+                .hasMessageContaining("compacted"));
         List<String> saved = new ArrayList<>();
         try (BoltFile file = BoltFile.open(standby.dataDir(0).resolve("member/standby-previous/revision-3.db"))) {
-            new EtcdSnapshotReader(file).history((revision, deleted, value) -> saved.add(KeyValue.parseFrom(value).getValue().toStringUtf8()));
+            new EtcdSnapshotReader(file)
+                    .history((revision, deleted, value) ->
+                            saved.add(KeyValue.parseFrom(value).getValue().toStringUtf8()));
         }
         assertThat(saved).containsExactly("1", "2");
 

@@ -56,7 +56,9 @@ final class Chain {
      * @param corrupt files to leave out in any case
      * @param suspect increments whose end is compared with the next one's start in any case
      */
-    static Chain read(Location directory, boolean verify, Progress progress, Set<Location> corrupt, Set<Location> suspect) throws IOException {
+    static Chain read(
+            Location directory, boolean verify, Progress progress, Set<Location> corrupt, Set<Location> suspect)
+            throws IOException {
         Chain chain = new Chain(directory);
         chain.readMarkers(); // before the listing, because the member may be adding files
         List<Location> files = new ArrayList<>();
@@ -184,7 +186,8 @@ final class Chain {
         }
     }
 
-    private void readIncrements(List<Location> files, boolean verify, Progress progress, Set<Location> suspect) throws IOException {
+    private void readIncrements(List<Location> files, boolean verify, Progress progress, Set<Location> suspect)
+            throws IOException {
         List<Increment> increments =
                 files.stream().filter(Increment::matches).map(Increment::new).toList();
         long newest =

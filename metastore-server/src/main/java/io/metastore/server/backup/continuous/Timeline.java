@@ -236,7 +236,8 @@ final class Timeline {
     /** Returns the timeline that the restore or rollback names as its source, unless clones share that name. */
     Optional<Timeline> parentAmong(List<Timeline> earlier) {
         List<Timeline> named = earlier.stream()
-                .filter(other -> origin.isPresent() && other.hasLineage(origin.get().parent()))
+                .filter(other ->
+                        origin.isPresent() && other.hasLineage(origin.get().parent()))
                 .toList();
         return named.size() == 1 ? Optional.of(named.get(0)) : Optional.empty();
     }

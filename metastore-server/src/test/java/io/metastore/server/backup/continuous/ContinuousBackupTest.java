@@ -592,16 +592,20 @@ class ContinuousBackupTest {
         store.putEach("a", "b");
         try (BackedUpStore clone = store.successor(2, null)) {
             clone.putEach("x", "x");
-            Files.write(clone.chain().resolve(Chain.ORIGIN), Files.readAllBytes(store.chain().resolve(Chain.ORIGIN)));
+            Files.write(
+                    clone.chain().resolve(Chain.ORIGIN),
+                    Files.readAllBytes(store.chain().resolve(Chain.ORIGIN)));
         }
         String id = run("list").output().replaceAll("(?s).* ID (\\w+).*", "$1");
-        assertThatThrownBy(() -> restored(Optional.empty(), id)).hasMessageContainingAll("--timeline=1", "--timeline=2");
+        assertThatThrownBy(() -> restored(Optional.empty(), id))
+                .hasMessageContainingAll("--timeline=1", "--timeline=2");
 
         try (BackedUpStore successor = store.successor(3, store.snapshot())) {
             successor.putEach("c");
         }
         assertThat(restored(Optional.empty(), "3")).contains("3 keys");
-        assertThatThrownBy(() -> restored(Optional.of(new Target.AtRevision(2)), "3")).hasMessageContaining("not restorable");
+        assertThatThrownBy(() -> restored(Optional.of(new Target.AtRevision(2)), "3"))
+                .hasMessageContaining("not restorable");
     }
 
     @Test

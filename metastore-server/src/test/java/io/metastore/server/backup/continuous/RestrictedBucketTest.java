@@ -175,7 +175,8 @@ class RestrictedBucketTest {
         awaitGauge("gaps", 1);
         try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
             Catalog verified = Catalog.read(List.of(storage.root()), true, Progress.none());
-            assertThat(new History(verified, History.CURRENT).latest().revision()).isEqualTo(5);
+            assertThat(new History(verified, History.CURRENT).latest().revision())
+                    .isEqualTo(5);
         }
     }
 

@@ -51,7 +51,8 @@ final class BackedUpCluster implements AutoCloseable {
         TestCa.Issued issued = ca.issue("member");
         cluster = ProcessCluster.of(program, directory, size, member -> {
             metricsUrls.put(member, "http://127.0.0.1:" + FreePorts.next());
-            member.under(condition).runBy(program.withFlags(
+            member.under(condition)
+                    .runBy(program.withFlags(
                             "--memory-budget=268435456",
                             "--backup-interval=200ms",
                             "--listen-metrics-urls=" + metricsUrls.get(member)))

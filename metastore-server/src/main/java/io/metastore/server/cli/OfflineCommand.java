@@ -3,7 +3,6 @@ package io.metastore.server.cli;
 import static io.metastore.server.config.Subcommands.command;
 import static io.metastore.server.config.Subcommands.option;
 import static io.metastore.server.config.Subcommands.required;
-import static io.metastore.server.config.Subcommands.text;
 import static io.metastore.server.config.Subcommands.writeOut;
 
 import io.metastore.server.backup.OfflineBudget;
@@ -135,11 +134,11 @@ public final class OfflineCommand {
 
     private static CommandSpec spec() {
         CommandSpec defrag = command("Defragments the database of a stopped member.")
-                .addOption(required(text("--data-dir", "The member's data directory.")));
+                .addOption(required(option("--data-dir", String.class, "<dir>", "The member's data directory.")));
         CommandSpec checkImport = command(
                         "Checks that the data directory of a stopped etcd can be imported, and lists its members.")
-                .addOption(required(text("--data-dir", "etcd's data directory.")))
-                .addOption(text("--wal-dir", "etcd's WAL directory, if it has one."));
+                .addOption(required(option("--data-dir", String.class, "<dir>", "etcd's data directory.")))
+                .addOption(option("--wal-dir", String.class, "<dir>", "etcd's WAL directory, if it has one."));
         CommandSpec hashKv = command("Prints the hash of the key history.")
                 .addOption(option("--rev", Long.class, "<n>", "Last revision to hash; default is the latest."))
                 .addOption(writeOut("simple", "json", "fields", "table"))

@@ -20,6 +20,7 @@ final class RaftRetryFilter extends TurboFilter {
             "Fail to init sending channel",
             "Fail to start replicator",
             "Fail to add a replicator",
+            "Fail to add a learner replicator",
             "Fail to check replicator connection",
             "start the learner replicator failed",
             "failure, try to send a probe request",
@@ -49,6 +50,9 @@ final class RaftRetryFilter extends TurboFilter {
             return FilterReply.NEUTRAL;
         }
         boolean routine = ROUTINE.stream().anyMatch(format::contains)
+                // A new leader commits its configuration first, and can be stopped or deposed before that.
+                || (format.startsWith("Fail to run ConfigurationChangeDone")
+                        && Arrays.toString(arguments).contains("Leader stepped down"))
                 || (level.equals(Level.WARN)
                         && ROUTINE_STATUSES.stream().anyMatch(Arrays.toString(arguments)::contains));
         return routine ? FilterReply.DENY : FilterReply.NEUTRAL;

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Spreads the first connections of a burst over at most half a second. Setting them all up at once would fill the event loops
- * before {@link Handshakes} has anything to pace. Confined to a listening socket's thread.
+ * before {@link Handshakes} has anything to pace. It pauses the accept thread, which the other client ports share.
  */
 public final class SlowStart extends ChannelInboundHandlerAdapter {
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One shard's region of the {@link SpillFile}, with its index. Records are appended to segments;
- * when all are full, the oldest is overwritten.
+ * when all are full, or most records are obsolete, the oldest is overwritten.
  * <p>Records are indexed by key hash only, so a collision keeps the later key. The layout is that
  * of {@link KeyedBytes}, with a checksum of the rest mixed into the leading hash. A corrupt record
  * is a cache miss, and the read falls back to the engine.
@@ -39,6 +39,9 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
 
     private static final int MIN_TABLE = 1 << 6;
 
+    /** With more records on disk for each indexed one, the region stops growing. */
+    private static final int MAX_STORED_PER_INDEXED = 4;
+
     private static final int UNITS = SEGMENT_BYTES / Long.BYTES;
 
     private final SpillFile file;
@@ -51,6 +54,8 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
     // half.
     private long[] table = emptyTable(MIN_TABLE);
     private int records;
+    // Includes obsolete records.
+    private long stored;
     private int current;
     // Evicted records that have yet to be appended to the current segment.
     // Allocated on first use, because many members never evict.
@@ -142,6 +147,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         INTS.set(evicted, evictedBytes, hash ^ checksum(evicted, evictedBytes, size, laps.get(current)));
         put(hash, current * UNITS + (ends[current] + evictedBytes) / Long.BYTES);
         evictedBytes += size;
+        stored++;
     }
 
     @Override
@@ -164,6 +170,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         Arrays.fill(ends, 0);
         table = emptyTable(MIN_TABLE);
         records = 0;
+        stored = 0;
         current = 0;
         evictedBytes = 0;
     }
@@ -174,6 +181,9 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
 
     private void nextSegment() {
         current = (current + 1) % ends.length;
+        if (current > 1 && ends[current] == 0 && stored > (long) MAX_STORED_PER_INDEXED * records) {
+            current = 0;
+        }
         int end = ends[current];
         if (end == 0) {
             return;
@@ -197,6 +207,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
                 free(slot);
             }
             at += size;
+            stored--;
         }
         // Increment before overwriting, so that a concurrent reader detects the reuse.
         laps.incrementAndGet(current);

@@ -17,7 +17,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
-import io.metastore.api.rpc.AuthStatusRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthenticateRequest;
@@ -242,9 +241,7 @@ class LocalClusterTest {
     void onlyPossiblyStaleReadsSucceedWithoutAQuorum() throws Exception {
         start(2);
         cluster.awaitLeader().put("before");
-        LocalMember left = cluster.awaitFollower();
-        Eventually.await(LocalCluster.BOUND, () -> "the member catches up", () -> left.hasLocally("before"));
-        cluster.stop(cluster.awaitLeader());
+        LocalMember left = loseQuorum();
 
         Eventually.await(LocalCluster.BOUND, () -> "the member reports that it has no leader", () -> left.get("/health")
                 .equals("503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n"));
@@ -359,16 +356,8 @@ class LocalClusterTest {
     @Test
     void tokenWithAFutureIndexDoesNotDelayCallsThatNeedNoToken() throws Exception {
         cluster = new LocalCluster(directory, 2, Map.of(Flag.BCRYPT_COST, "4"));
-        LocalMember leader = cluster.awaitLeader();
-        LocalMember left = cluster.awaitFollower();
-        var unused = enableAuth(leader);
-        assertThat(AuthGrpc.newBlockingStub(left.channel())
-                        .authStatus(AuthStatusRequest.getDefaultInstance())
-                        .getEnabled())
-                .isTrue();
-        cluster.stop(leader);
-        Eventually.await(
-                LocalCluster.BOUND, () -> "no leader", () -> left.get("/health").contains("RAFT NO LEADER"));
+        var unused = enableAuth(cluster.awaitLeader());
+        LocalMember left = loseQuorum();
 
         ClientInterceptor token = header("token", "abc.1000000");
         assertThat(HealthGrpc.newBlockingStub(left.channel())
@@ -468,10 +457,7 @@ class LocalClusterTest {
     @Test
     void leaderOnlyRequestWaitsForALeaderUntilItTimesOut() throws Exception {
         start(2);
-        LocalMember left = cluster.awaitFollower();
-        cluster.stop(cluster.awaitLeader());
-        Eventually.await(
-                LocalCluster.BOUND, () -> "no leader", () -> left.get("/health").contains("RAFT NO LEADER"));
+        LocalMember left = loseQuorum();
 
         ListenableFuture<MemberPromoteResponse> promotion = ClusterGrpc.newFutureStub(left.channel())
                 .withExecutor(Runnable::run) // delivers a rejection synchronously
@@ -514,5 +500,14 @@ class LocalClusterTest {
         } finally {
             alone.close();
         }
+    }
+
+    /** Stops the follower of two members. A stopping leader would hand over, and its successor could lead for a moment. */
+    private LocalMember loseQuorum() throws Exception {
+        LocalMember left = cluster.awaitLeader();
+        cluster.stop(cluster.awaitFollower());
+        Eventually.await(LocalCluster.BOUND, () -> "no leader", () -> left.get("/metrics")
+                .contains("etcd_server_has_leader 0"));
+        return left;
     }
 }

@@ -85,7 +85,7 @@ final class Session {
         this.verifyInterval = verifyInterval;
         leases = new LeaseSync(state.leases(), log, space);
         auth = new AuthSync(state.auth(), log, space);
-        verifier = new Verifier(state.store(), log, this::saveAtFirstMismatch, this::shortage);
+        verifier = new Verifier(state.store(), log, this::saveAtFirstMismatch, this::pauseReason);
     }
 
     boolean isSeeding() {
@@ -251,6 +251,10 @@ final class Session {
             scope.sleep(POLL_INTERVAL);
         }
         problems.remove(KEYS_TASK);
+    }
+
+    private Optional<String> pauseReason() {
+        return problems.containsKey(KEYS_TASK) ? obstacle(waitingBytes) : Optional.empty();
     }
 
     /** Returns the lack of space for which copying is paused, if any. */

@@ -111,6 +111,7 @@ final class SourceAddresses {
     }
 
     private static Optional<String> firstNotRefused(List<Attempt> attempts, Scope scope) throws IOException {
+        long start = System.nanoTime();
         for (long polls = TIMEOUT.dividedBy(Scope.POLL); polls > 0 && !attempts.isEmpty(); polls--) {
             for (Attempt attempt : List.copyOf(attempts)) {
                 try {
@@ -118,6 +119,9 @@ final class SourceAddresses {
                         return Optional.of(attempt.url() + " accepts connections");
                     }
                 } catch (ConnectException refused) {
+                    if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                        return Optional.of(attempt.url() + " did not refuse the connection in time");
+                    }
                     attempts.remove(attempt);
                 } catch (SocketException unreachable) {
                     return Optional.of(

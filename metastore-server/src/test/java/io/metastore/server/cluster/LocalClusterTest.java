@@ -241,7 +241,8 @@ class LocalClusterTest {
     void onlyPossiblyStaleReadsSucceedWithoutAQuorum() throws Exception {
         start(2);
         cluster.awaitLeader().put("before");
-        LocalMember left = loseQuorum();
+        LocalMember left = cluster.awaitLeader();
+        loseQuorum(left, cluster.awaitFollower());
 
         Eventually.await(LocalCluster.BOUND, () -> "the member reports that it has no leader", () -> left.get("/health")
                 .equals("503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n"));
@@ -356,8 +357,10 @@ class LocalClusterTest {
     @Test
     void tokenWithAFutureIndexDoesNotDelayCallsThatNeedNoToken() throws Exception {
         cluster = new LocalCluster(directory, 2, Map.of(Flag.BCRYPT_COST, "4"));
-        var unused = enableAuth(cluster.awaitLeader());
-        LocalMember left = loseQuorum();
+        LocalMember left = cluster.awaitLeader();
+        LocalMember follower = cluster.awaitFollower();
+        var unused = enableAuth(left);
+        loseQuorum(left, follower);
 
         ClientInterceptor token = header("token", "abc.1000000");
         assertThat(HealthGrpc.newBlockingStub(left.channel())
@@ -457,7 +460,8 @@ class LocalClusterTest {
     @Test
     void leaderOnlyRequestWaitsForALeaderUntilItTimesOut() throws Exception {
         start(2);
-        LocalMember left = loseQuorum();
+        LocalMember left = cluster.awaitLeader();
+        loseQuorum(left, cluster.awaitFollower());
 
         ListenableFuture<MemberPromoteResponse> promotion = ClusterGrpc.newFutureStub(left.channel())
                 .withExecutor(Runnable::run) // delivers a rejection synchronously
@@ -503,11 +507,9 @@ class LocalClusterTest {
     }
 
     /** Stops the follower of two members. A stopping leader would hand over, and its successor could lead for a moment. */
-    private LocalMember loseQuorum() throws Exception {
-        LocalMember left = cluster.awaitLeader();
-        cluster.stop(cluster.awaitFollower());
-        Eventually.await(LocalCluster.BOUND, () -> "no leader", () -> left.get("/metrics")
-                .contains("etcd_server_has_leader 0"));
-        return left;
+    private void loseQuorum(LocalMember leader, LocalMember follower) {
+        cluster.stop(follower);
+        Eventually.await(LocalCluster.BOUND, () -> "no leader", () -> leader.get("/health")
+                .contains("RAFT NO LEADER"));
     }
 }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * A chain: one directory of a member's backup, with full snapshots and an unbroken sequence of {@link Increment}s,
@@ -24,6 +25,11 @@ final class Chain {
     static final String HEAD = "00-head";
     /** Holds the {@link Lineage} and the member's {@link Origin}. A chain that has it must also have a {@link #HEAD}. */
     static final String ORIGIN = "00-origin";
+    /**
+     * Has a version for the first new increment after each restart. A store that ignores {@code If-None-Match} lets the
+     * previous process's delayed upload replace that increment at any later time, so readers always check where it ends.
+     */
+    static final String RESUMED = "00-resumed";
     /** The field of the origin file for {@link OpenChain#seeds}. */
     static final String SEEDS = "seeds";
 
@@ -90,6 +96,18 @@ final class Chain {
                 "time",
                 newest.end().millis()));
         overwrites.write(newest.file().parent().resolve(HEAD), Increment.number(newest.sequence()), head);
+    }
+
+    /** Call it before the increment is uploaded. */
+    static void markResumed(Increment first) throws IOException {
+        Location marker = markerOf(RESUMED, first);
+        if (!marker.exists()) {
+            new Marker(Map.of()).write(marker);
+        }
+    }
+
+    static Location markerOf(String name, Increment increment) {
+        return Overwrites.versionOf(increment.file().parent().resolve(name), Increment.number(increment.sequence()));
     }
 
     Location directory() {
@@ -199,9 +217,16 @@ final class Chain {
         if (verify) {
             verifyAll(increments, progress);
         }
+        Set<String> resumed = Overwrites.versions(RESUMED, files).stream()
+                .map(marker -> marker.name().substring(RESUMED.length() + 1) + Increment.SUFFIX)
+                .collect(Collectors.toSet());
         do {
             increments = withoutFailed(increments);
-        } while (!trySplit(increments, each -> verify || suspect.contains(each.file())));
+        } while (!trySplit(
+                increments,
+                each -> verify
+                        || suspect.contains(each.file())
+                        || resumed.contains(each.file().name())));
         reportGaps();
     }
 

@@ -53,9 +53,7 @@ final class ChainWriter {
         }
         directory.positionFile().write(increment.end());
         chain.addIncrement(increment.end());
-        if (increment.file().equals(next)) {
-            chain.addFile(increment);
-        }
+
         previous = increment;
         attempted = false;
         return increment;
@@ -82,6 +80,11 @@ final class ChainWriter {
 
     private Increment write(Location next, Content content) throws IOException {
         requireFiles();
+        if (chain.resumedAfter() != null
+                && chain.writtenIndex() < 0
+                && next.localPath().isEmpty()) {
+            Chain.markResumed(new Increment(next));
+        }
         attempted = true;
         Overwrites.Write<Increment> write = file -> {
             try (Increment.Writer out = new Increment.Writer(file, end(), content.exact(), directory::requireSpace)) {

@@ -25,6 +25,8 @@ final class Increment {
     /** Larger files are read twice instead of being held in memory. */
     static final int MAX_BUFFERED_BYTES = 6 << 20;
 
+    static final String SUFFIX = ".inc";
+
     private static final Pattern NAME = Pattern.compile("\\d{16}\\.inc");
 
     private static final int MAGIC = 0x4d53424b; // MSBK
@@ -61,7 +63,7 @@ final class Increment {
     }
 
     static String name(long sequence) {
-        return number(sequence) + ".inc";
+        return number(sequence) + SUFFIX;
     }
 
     static String number(long sequence) {
@@ -73,7 +75,7 @@ final class Increment {
     }
 
     long sequence() {
-        return Long.parseLong(file.name().replace(".inc", ""));
+        return Long.parseLong(file.name().replace(SUFFIX, ""));
     }
 
     long clusterId() throws IOException {

@@ -14,7 +14,6 @@ final class OpenChain {
     private volatile long writtenIndex = -1;
     private volatile long firstSnapshotIndex = Long.MAX_VALUE;
     private volatile @Nullable Location latestSnapshot;
-    private volatile @Nullable Increment contested;
 
     OpenChain(Location directory, Position start, Lineage lineage, long seeds, @Nullable Increment resumedAfter) {
         this.lineage = lineage;
@@ -48,18 +47,6 @@ final class OpenChain {
 
     void addIncrement(Position end) {
         writtenIndex = end.index();
-    }
-
-    void addFile(Increment increment) {
-        if (resumedAfter != null && contested == null) {
-            contested = increment;
-        }
-    }
-
-    /** The first new increment after a restart. The previous process's last upload may have the same name. */
-    @Nullable
-    Increment contested() {
-        return contested;
     }
 
     /** The last increment from before the restart; null for a new chain. */

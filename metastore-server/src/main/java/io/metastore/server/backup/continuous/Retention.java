@@ -133,13 +133,15 @@ final class Retention {
                 .forEach(obsolete::add);
 
         List<Location> heads = Overwrites.versions(Chain.HEAD, files);
-        String keptHead = Overwrites.versionOf(
-                        span.directory().resolve(Chain.HEAD),
-                        Increment.number(kept.get(0).sequence()))
-                .name();
+        String keptHead = Chain.markerOf(Chain.HEAD, kept.get(0)).name();
         heads.stream()
                 .limit(Math.max(0, heads.size() - 1))
                 .filter(head -> head.name().compareTo(keptHead) < 0)
+                .forEach(obsolete::add);
+
+        String keptRestart = Chain.markerOf(Chain.RESUMED, kept.get(0)).name();
+        Overwrites.versions(Chain.RESUMED, files).stream()
+                .filter(marker -> marker.name().compareTo(keptRestart) < 0)
                 .forEach(obsolete::add);
 
         if (obsolete.isEmpty() && replaced.isEmpty()) {

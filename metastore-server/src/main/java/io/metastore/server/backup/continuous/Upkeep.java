@@ -40,7 +40,7 @@ final class Upkeep {
     /** Files that failed their checksum. Later runs read only names and footers, and would miss that. */
     private final Set<Location> corrupt = new HashSet<>();
 
-    /** Increments that a delayed upload may have replaced. They are intact, but the next one may not continue them. */
+    /** Intact increments that ended a range when all files were verified. Their names may not show that gap. */
     private final Set<Location> suspect = new HashSet<>();
 
     /** Each attempt downloads a snapshot, so a refused one is not repeated in every run. */
@@ -118,11 +118,7 @@ final class Upkeep {
         }
         lastOpen = open == null ? lastOpen : open.directory();
         long written = open == null ? 0 : open.writtenIndex();
-        // Some stores ignore If-None-Match.
-        Increment contested = open == null ? null : open.contested();
-        if (contested != null) {
-            suspect.add(contested.file());
-        }
+
         List<Chain> chains = new ArrayList<>();
         for (Location each : directories) {
             chains.add(Chain.read(each, verifyNext, Progress.none(), corrupt, suspect));

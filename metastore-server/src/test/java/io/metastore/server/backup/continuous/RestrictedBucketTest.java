@@ -7,6 +7,7 @@ import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.s3.FakeS3;
 import io.metastore.server.backup.s3.IsolatedSdk;
 import io.metastore.server.backup.store.BackupStorage;
+import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.process.Eventually;
@@ -138,8 +139,9 @@ class RestrictedBucketTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false", "true"})
-    void replacedIncrementCausesANewSnapshotWhereConditionsAreRejected(boolean restarts) throws IOException {
+    @CsvSource({"0,false", "0,true", "2,false"})
+    void replacedIncrementCausesANewSnapshotWhereConditionsAreRejected(int laterRestarts, boolean whileStopped)
+            throws IOException {
         s3.rule = (exchange, key) -> exchange.getRequestHeaders().containsKey("If-None-Match") ? 501 : 0;
         store.config = new BackupConfig(scratch, Duration.ofMillis(50), Duration.ofDays(1), Duration.ofDays(7));
         start();
@@ -157,11 +159,22 @@ class RestrictedBucketTest {
                 .filter(file -> new String(file, StandardCharsets.ISO_8859_1).contains("late-key"))
                 .findFirst()
                 .orElseThrow();
-        if (restarts) {
+        for (int i = 0; i < laterRestarts; i++) {
+            store.stopBackup();
+            start();
+            store.putEach("e" + i);
+            awaitGauge("gaps", 0);
+        }
+        if (whileStopped) {
             store.stopBackup();
         }
         s3.objects.put(added.get(0), late);
-        if (restarts) {
+        try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
+            assertThat(Catalog.read(List.of(storage.root()), false, Progress.none())
+                            .problems())
+                    .anyMatch(problem -> problem.startsWith("gap after"));
+        }
+        if (whileStopped) {
             start();
         }
 
@@ -176,8 +189,41 @@ class RestrictedBucketTest {
         try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
             Catalog verified = Catalog.read(List.of(storage.root()), true, Progress.none());
             assertThat(new History(verified, History.CURRENT).latest().revision())
-                    .isEqualTo(5);
+                    .isEqualTo(5 + laterRestarts);
         }
+    }
+
+    @Test
+    void restartMarkerExpiresWithItsIncrement() throws IOException {
+        for (String key : List.of("a", "b", "c")) {
+            start();
+            store.putEach(key, key);
+            store.stopBackup();
+            if (key.equals("b")) {
+                try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of());
+                        SnapshotCopy copy = new SnapshotCopy(store.state)) {
+                    Location chain = MemberDirectory.chainsIn(storage.root()
+                                    .resolve(store.directory.path().name()))
+                            .get(0);
+                    copy.write(chain.resolve(FullSnapshot.name(copy.index(), store.millis.get())), bytes -> {});
+                }
+            }
+        }
+        List<String> markers = restartMarkers();
+        assertThat(markers).hasSize(2);
+
+        store.directory = new MemberDirectory(s3.open(BackedUpStore.BOUND, Map.of()), "m", store.data, SpaceGuard.of());
+        store.prune(store.millis.get());
+        store.directory.close();
+
+        assertThat(restartMarkers()).containsExactly(markers.get(1));
+        assertThat(latestRevision()).isEqualTo(7);
+    }
+
+    private List<String> restartMarkers() {
+        return s3.objects.keySet().stream()
+                .filter(key -> key.contains(Chain.RESUMED))
+                .toList();
     }
 
     private void awaitGauge(String name, int value) {

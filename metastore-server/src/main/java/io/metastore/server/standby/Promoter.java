@@ -27,12 +27,12 @@ final class Promoter {
 
     private final Lag lag;
     private final String undo;
-    private final SourceAddresses addresses;
+    private final SourceSearch search;
     private final @Nullable SourceProbe probe;
 
     /** @param source the source's endpoints; empty if this member does not know them */
-    Promoter(Replica replica, Lag lag, String source, SourceAddresses addresses, @Nullable SourceProbe probe) {
-        this.addresses = addresses;
+    Promoter(Replica replica, Lag lag, String source, SourceSearch search, @Nullable SourceProbe probe) {
+        this.search = search;
         this.replica = replica;
         this.state = replica.state();
         this.probe = probe;
@@ -120,7 +120,7 @@ final class Promoter {
     }
 
     private void requireLost(Scope scope) {
-        Optional<String> sign = addresses.signOfLife(scope);
+        Optional<String> sign = search.signOfLife(scope);
         String detail = "";
         // A request explains more than a connection, and may reach the source through an HTTP proxy.
         if (probe != null) {

@@ -293,7 +293,7 @@ final class Session {
 
     private void storeAddresses() {
         try {
-            files.addresses().confirm(SourceInfo.clientUrls(source));
+            files.addresses().confirm(SourceInfo.members(source));
         } catch (IOException failure) {
             throw StandbyException.of(failure);
         }

@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.Member;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberListResponse;
 import io.metastore.api.rpc.StatusRequest;
@@ -76,13 +77,11 @@ final class SourceInfo {
         }
     }
 
-    static List<String> clientUrls(Source source) {
+    static List<Member> members(Source source) {
         MemberListResponse list =
                 source.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
         source.checked(list.getHeader());
-        return list.getMembersList().stream()
-                .flatMap(member -> member.getClientURLsList().stream())
-                .toList();
+        return list.getMembersList();
     }
 
     static long bytesInUse(Source source) {

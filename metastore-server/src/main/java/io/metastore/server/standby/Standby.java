@@ -88,7 +88,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 replica,
                 lag,
                 source,
-                files.addresses(),
+                new SourceSearch(replica, files.addresses(), threads.promotions(), config.requestTimeout()),
                 config.standby()
                         .map(flags -> new SourceProbe(flags, threads.sessions()))
                         .orElse(null));

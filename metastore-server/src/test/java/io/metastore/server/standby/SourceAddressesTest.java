@@ -2,10 +2,12 @@ package io.metastore.server.standby;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.api.rpc.Member;
 import io.metastore.server.process.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +21,7 @@ class SourceAddressesTest {
     Path dataDir;
 
     @Test
-    void refusedConnectionProvesTheSourceLost() {
+    void refusedConnectionIsNoSignOfLife() {
         assertThat(signOfLife(FreePorts.next())).isEmpty();
     }
 
@@ -35,7 +37,29 @@ class SourceAddressesTest {
         }
     }
 
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void peerPortCountsUnlessItIsSilentOrTheStandbysOwn() throws IOException {
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            String peer = "http://127.0.0.1:" + listener.getLocalPort();
+            SourceAddresses addresses = new SourceAddresses(dataDir, List.of("http://127.0.0.1:" + FreePorts.next()));
+            Files.createDirectory(dataDir.resolve("member"));
+            addresses.confirm(List.of(Member.newBuilder().addPeerURLs(peer).build()));
+            Scope scope = new Scope(() -> {});
+
+            assertThat(addresses.signOfLife(List.of(peer.replace("127.0.0.1", "localhost")), scope))
+                    .isEmpty();
+            for (int queued = 0; queued < 2; queued++) {
+                assertThat(addresses.signOfLife(List.of(), scope).orElseThrow().text())
+                        .isEqualTo(peer + " accepts connections");
+            }
+            assertThat(addresses.signOfLife(List.of(), scope)).isEmpty();
+        }
+    }
+
     private Optional<String> signOfLife(int port) {
-        return new SourceAddresses(dataDir, List.of("http://127.0.0.1:" + port)).signOfLife(new Scope(() -> {}));
+        return new SourceAddresses(dataDir, List.of("http://127.0.0.1:" + port))
+                .signOfLife(List.of(), new Scope(() -> {}))
+                .map(PortProbe.Finding::text);
     }
 }

@@ -206,8 +206,45 @@ class StandbyTest {
                         .containsAll(pair.urls()));
             }
             pair.kill(0);
-            assertPromotionFails("--force", pair.urls().get(1) + " accepts connections");
+            assertPromotionFails("--force", "accepts connections");
         }
+    }
+
+    @Test
+    void sourceWithANewClientPortIsFoundByItsPeerPort() {
+        follow();
+        Eventually.await(Client.BOUND, () -> "the peer URL", () -> Files.readString(
+                        standby.dataDir(0).resolve("member/standby-source"))
+                .contains("peer "));
+        source.close();
+        String moved = "http://127.0.0.1:" + FreePorts.next();
+        source.flags.putAll(Map.of(Flag.LISTEN_CLIENT_URLS, moved, Flag.ADVERTISE_CLIENT_URLS, moved));
+        source.start();
+
+        assertPromotionFails("--force", "accepts connections");
+    }
+
+    @Test
+    void sourceThatOnlyAFollowerReachesCountsAsRunning() throws Exception {
+        standby.addMember();
+        standby.addMember();
+        follow();
+        standby.close();
+        standby.flags.remove(Flag.STANDBY_OF);
+        standby.start();
+        int follower = standby.leader() == 2 ? 1 : 2;
+        for (int member = 0; member < 3; member++) {
+            Files.writeString(
+                    standby.dataDir(member).resolve("member/standby-source"),
+                    member == follower ? source.urls().get(0) : "http://127.0.0.1:" + FreePorts.next());
+        }
+        assertPromotionFails("--force", source.urls().get(0) + " accepts connections");
+
+        source.close();
+        standby.kill(follower);
+        Eventually.answer(
+                Client.BOUND,
+                () -> assertThat(ours.command("promote", "--force").text()).containsIgnoringCase("promoted at"));
     }
 
     @Test

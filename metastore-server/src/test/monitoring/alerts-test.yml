@@ -470,6 +470,21 @@ tests:
             exp_annotations:
               summary: The data of the standby differs from its source. Do not promote it.
 
+  - name: StandbySplitBrain
+    interval: 1m
+    input_series:
+      - series: metastore_standby_split_brain{job="metastore-bad"}
+        values: 1x40
+      - series: metastore_standby_split_brain{job="metastore-good"}
+        values: 0x40
+    alert_rule_test:
+      - alertname: MetaStoreStandbySplitBrain
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore-bad}
+            exp_annotations:
+              summary: The source is running after a forced promotion, so two clusters may accept writes.
+
   - name: StandbySavedState
     interval: 1m
     input_series:

@@ -239,6 +239,14 @@ groups:
         annotations:
           summary: The data of the standby differs from its source. Do not promote it.
 
+      - alert: MetaStoreStandbySplitBrain
+        expr: |
+          max by (job) (metastore_standby_split_brain{job=~".*metastore.*"}) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The source is running after a forced promotion, so two clusters may accept writes.
+
       - alert: MetaStoreStandbySavedState
         expr: |
           time() - max by (job) (metastore_standby_previous_state_timestamp_seconds{job=~".*metastore.*"} > 0) < 86400

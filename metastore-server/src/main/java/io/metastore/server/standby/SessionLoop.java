@@ -4,7 +4,6 @@ import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdException;
-import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.standby.StandbyStatusResponse.State;
@@ -13,7 +12,6 @@ import io.metastore.internal.remote.CallTimer;
 import io.metastore.raft.Leadership;
 import io.metastore.server.config.StandbyConfig;
 import io.metastore.server.replication.Replica;
-import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,9 +32,6 @@ final class SessionLoop implements AutoCloseable {
     private static final Duration MAX_PAUSE = Duration.ofSeconds(5);
     private static final Duration MAX_SEED_PAUSE = Duration.ofMinutes(5);
 
-    /** Lets the clients move before both clusters hash. */
-    private static final Duration FINAL_HASH_DELAY = Duration.ofSeconds(1);
-
     private static final Duration ADDRESS_INTERVAL = Duration.ofSeconds(2);
     private static final long CLOSE_SECONDS = 5;
 
@@ -48,6 +43,7 @@ final class SessionLoop implements AutoCloseable {
     private final ThreadFactory threads;
     private final CallTimer timer;
     private final LeaderCall addresses;
+    private final FormerSource formerSource;
     private final Thread thread;
     private final Scope lifetime = new Scope(() -> {});
     private final AtomicInteger connections = new AtomicInteger();
@@ -73,6 +69,7 @@ final class SessionLoop implements AutoCloseable {
                 "StandbyAddresses",
                 request -> CompletableFuture.completedFuture(
                         String.join("\n", files.addresses().confirmed()).getBytes(StandardCharsets.UTF_8)));
+        formerSource = new FormerSource(replica, () -> connect(lifetime), lifetime, config.verifyInterval());
         thread = threads.newThread(this::run);
     }
 
@@ -114,6 +111,10 @@ final class SessionLoop implements AutoCloseable {
         return last == null ? "connecting to the source" : last.reason();
     }
 
+    FormerSource formerSource() {
+        return formerSource;
+    }
+
     int endpoints() {
         return config.endpoints().size();
     }
@@ -147,13 +148,11 @@ final class SessionLoop implements AutoCloseable {
                 LOG.error(
                         "standby has stopped following and keeps its data reason={}",
                         state.standby().getStopReason());
-            } else {
-                if (!promotedEarlier) {
-                    verifyFinalRevision();
-                    lifetime.sleep(Standby.PROMOTION_GRACE);
-                }
-                sealFence();
             }
+            while (state.standby().getActive()) {
+                lifetime.sleep(MIN_PAUSE);
+            }
+            formerSource.run(promotedEarlier);
         } catch (StandbyException stopping) {
             LOG.debug("standby closed", stopping);
         }
@@ -175,60 +174,6 @@ final class SessionLoop implements AutoCloseable {
             LOG.debug("the leader did not report the source's addresses", unavailableOrOld);
         } catch (IOException unwritable) {
             LOG.warn("cannot store the source's addresses error={}", unwritable.toString());
-        }
-    }
-
-    /** Every member tries this, because the promoting leader may have crashed before its seal. */
-    private void sealFence() {
-        if (!state.standby().getFenced()) {
-            return;
-        }
-        for (Duration wait = MIN_PAUSE; ; wait = Comparators.min(wait.multipliedBy(2), MAX_PAUSE)) {
-            try (Source source = connect(lifetime)) {
-                new Fence(state.standby().getId()).sealIfRaised(source);
-                return;
-            } catch (RuntimeException failed) {
-                if (wait.equals(MIN_PAUSE)) {
-                    LOG.warn(
-                            "cannot check the fence on the former source; remove --standby-of if it is gone error={}",
-                            failed.getMessage());
-                }
-                if (failed instanceof StandbyException known && known.kind() == StandbyException.Kind.OTHER_CLUSTER) {
-                    return;
-                }
-            }
-            lifetime.sleep(wait);
-        }
-    }
-
-    /** Hashes the revisions that arrived between the last comparison and the fence. */
-    private void verifyFinalRevision() {
-        StandbyState promoted = state.standby();
-        long revision = promoted.getPromotedRevision();
-        if (!promoted.getFenced()
-                || promoted.getVerifiedRevision() == revision
-                || !replica.raft().leadership().self()) {
-            return;
-        }
-        lifetime.sleep(FINAL_HASH_DELAY);
-        try (Source source = connect(lifetime)) {
-            if (source.current().getRevision() != revision) {
-                throw new StandbyException("the source takes writes again");
-            }
-            HashComparison result =
-                    Verifier.compareHashes(state.store(), source, () -> Optional.of("the source takes writes again"));
-            lifetime.await(replica.proposer()
-                            .submit(new Command.Standby(StandbyStep.newBuilder()
-                                    .setComparison(result)
-                                    .build())))
-                    .orThrow();
-            if (result.getEqual()) {
-                LOG.info("verified the source's final revision revision={}", revision);
-            } else {
-                LOG.error("promoted cluster differs from its source revision={}", revision);
-            }
-        } catch (RuntimeException failed) {
-            LOG.warn("cannot verify the source's final revision revision={} error={}", revision, failed.getMessage());
         }
     }
 

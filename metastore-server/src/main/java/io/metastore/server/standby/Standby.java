@@ -125,10 +125,10 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             unlock();
         } else if (state.standby().getPromotedRevision() > 0) {
             LOG.warn(
-                    "ignoring --standby-of, because this cluster was promoted revision={}",
+                    "not following --standby-of, because this cluster was promoted revision={}",
                     state.standby().getPromotedRevision());
-            if (state.standby().getFenced()) {
-                startLoop(flags); // only seals the fence
+            if (state.standby().getFenced() || state.standby().getPromotionBump() > 0) {
+                startLoop(flags); // only for FormerSource
             }
         } else {
             try {
@@ -291,15 +291,16 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 .setVerifiedMillis(now.getVerifiedMillis())
                 .setSeeds(now.getSeeds())
                 .setMismatchRevision(now.getMismatchRevision());
+        SessionLoop running = loop;
         if (!now.getActive()) {
             return status.setState(now.getPromotedRevision() > 0 ? State.PROMOTED : State.NONE)
                     .setSourceRevision(now.getPromotedRevision())
+                    .setError(running == null ? "" : running.formerSource().error())
                     .build();
         }
         long synced = Math.max(now.getSyncedMillis(), lag.syncedMillis());
         status.setSourceRevision(Math.max(revision, lag.sourceRevision()))
                 .setLagMillis(Math.max(0, System.currentTimeMillis() - (synced > 0 ? synced : startMillis)));
-        SessionLoop running = loop;
         if (!now.getStopReason().isEmpty()) {
             status.setState(State.STOPPED).setError(now.getStopReason());
         } else if (running == null) {

@@ -54,6 +54,10 @@ public final class StandbyMetrics {
                                 .max()
                                 .orElse(0)
                         / 1e3);
+        metrics.gauge(
+                "metastore_standby_split_brain",
+                "1 if the source responds to this member after a forced promotion.",
+                () -> isSplitBrain(status.get()) ? 1 : 0);
         metrics.counter(
                 "metastore_standby_seeds_total",
                 "Times that the cluster was seeded from a snapshot of the source.",
@@ -62,6 +66,10 @@ public final class StandbyMetrics {
 
     private static boolean isConnected(StandbyStatusResponse status) {
         return status.getState() == State.FOLLOWING && status.getError().isEmpty();
+    }
+
+    private static boolean isSplitBrain(StandbyStatusResponse status) {
+        return status.getState() == State.PROMOTED && !status.getError().isEmpty();
     }
 
     static long lagRevisions(StandbyStatusResponse status) {

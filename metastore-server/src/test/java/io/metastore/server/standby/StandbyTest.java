@@ -247,6 +247,24 @@ class StandbyTest {
                 () -> assertThat(ours.command("promote", "--force").text()).containsIgnoringCase("promoted at"));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reportsASourceThatReturnsAfterAForcedPromotion(boolean restarts) {
+        follow();
+        source.close();
+        assertThat(ours.command("promote", "--force").text()).startsWith("Promoted");
+        if (restarts) {
+            standby.close();
+            standby.start();
+        }
+        ours.await(status ->
+                status.getState() == State.PROMOTED && status.getError().isEmpty());
+
+        source.start();
+        ours.await(status -> status.getError().contains("two clusters may accept writes"));
+        assertThat(theirs.alarms()).isEmpty();
+    }
+
     @Test
     void keepsAuthWhenTheSourceIsRestoredToBeforeItWasEnabled() throws Exception {
         theirs.addUser("root", Client.PASSWORD, "root");
@@ -365,6 +383,9 @@ class StandbyTest {
         ours.await(status ->
                 status.getState() == State.STOPPED && status.getError().contains("gone back in time"));
         assertThat(ours.keys(true)).containsExactly("a", "b");
+
+        assertThat(ours.command("promote", "--force", "--ignore-source").text()).startsWith("Promoted");
+        ours.await(status -> status.getError().contains("two clusters may accept writes"));
     }
 
     @Test

@@ -43,6 +43,7 @@ final class Chain {
     private boolean lacksHead = true;
     private Optional<Origin> origin = Optional.empty();
     private long headSequence;
+    private long headIndex;
     private long writtenRevision;
     private long writtenMillis;
     private long confirmedUntil;
@@ -91,6 +92,8 @@ final class Chain {
         Marker head = new Marker(Map.of(
                 "sequence",
                 newest.sequence(),
+                "index",
+                newest.end().index(),
                 "revision",
                 newest.end().revision(),
                 "time",
@@ -100,14 +103,14 @@ final class Chain {
 
     /** Call it before the increment is uploaded. */
     static void markResumed(Increment first) throws IOException {
-        Location marker = markerOf(RESUMED, first);
+        Location marker = markerOf(first.file().parent(), RESUMED, first.sequence());
         if (!marker.exists()) {
             new Marker(Map.of()).write(marker);
         }
     }
 
-    static Location markerOf(String name, Increment increment) {
-        return Overwrites.versionOf(increment.file().parent().resolve(name), Increment.number(increment.sequence()));
+    static Location markerOf(Location chain, String name, long sequence) {
+        return Overwrites.versionOf(chain.resolve(name), Increment.number(sequence));
     }
 
     Location directory() {
@@ -143,6 +146,11 @@ final class Chain {
     /** The last revision that the member is known to have written here, restorable or not. */
     long writtenRevision() {
         return writtenRevision;
+    }
+
+    /** The last index written here if the increments no longer reach it, or else 0. Auth and lease changes have no revision. */
+    long lostIndex() {
+        return ranges.stream().anyMatch(range -> range.end().index() >= headIndex) ? 0 : headIndex;
     }
 
     /** The time in the {@link #HEAD} file, or 0. */
@@ -181,6 +189,7 @@ final class Chain {
             lacksHead &= head == null;
             if (head != null && head.get("sequence") > headSequence) {
                 headSequence = head.get("sequence");
+                headIndex = head.fields().getOrDefault("index", 0L);
                 writtenRevision = head.get("revision");
                 writtenMillis = head.get("time");
             }
@@ -228,6 +237,9 @@ final class Chain {
                         || suspect.contains(each.file())
                         || resumed.contains(each.file().name())));
         reportGaps();
+        if (lostIndex() > 0 && problems.isEmpty()) {
+            problems.add(directory + " lacks its newest entries, up to index " + headIndex);
+        }
     }
 
     private static void verifyAll(List<Increment> increments, Progress progress) throws IOException {

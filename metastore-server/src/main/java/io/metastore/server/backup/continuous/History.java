@@ -114,7 +114,10 @@ final class History {
                         new IOException("the latest state is not restorable; its timeline has no intact snapshot"));
         long revision = span.last().revision();
 
-        if (revision < tip.writtenRevision() || (!named && catalog.hasLostChainAfter(tip.lastMillis()))) {
+        if (revision < tip.writtenRevision()
+                || tip.chains().stream()
+                        .anyMatch(chain -> chain.lostIndex() > span.last().index())
+                || (!named && catalog.hasLostChainAfter(tip.lastMillis()))) {
             throw new IOException("the latest state is not restorable; pass --to-revision=" + revision
                     + " to accept the loss of later writes");
         }

@@ -133,13 +133,18 @@ final class Retention {
                 .forEach(obsolete::add);
 
         List<Location> heads = Overwrites.versions(Chain.HEAD, files);
-        String keptHead = Chain.markerOf(Chain.HEAD, kept.get(0)).name();
+        String keptHead = Chain.markerOf(
+                        span.directory(), Chain.HEAD, kept.get(0).sequence())
+                .name();
         heads.stream()
                 .limit(Math.max(0, heads.size() - 1))
                 .filter(head -> head.name().compareTo(keptHead) < 0)
                 .forEach(obsolete::add);
 
-        String keptRestart = Chain.markerOf(Chain.RESUMED, kept.get(0)).name();
+        // A delayed upload can also recreate the increment just before the kept ones.
+        String keptRestart = Chain.markerOf(
+                        span.directory(), Chain.RESUMED, kept.get(0).sequence() - 1)
+                .name();
         Overwrites.versions(Chain.RESUMED, files).stream()
                 .filter(marker -> marker.name().compareTo(keptRestart) < 0)
                 .forEach(obsolete::add);

@@ -3,6 +3,7 @@ package io.metastore.server.backup.continuous;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.s3.FakeS3;
 import io.metastore.server.backup.s3.IsolatedSdk;
@@ -12,6 +13,7 @@ import io.metastore.server.config.BackupConfig;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.process.Eventually;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.state.Command;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -193,19 +195,47 @@ class RestrictedBucketTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void lostTailIsReportedEvenIfItHasNoRevision(boolean replaced) throws IOException {
+        start();
+        store.putEach("a");
+        store.apply(new Command.Compact(
+                CompactionRequest.newBuilder().setRevision(2).build()));
+        store.awaitBackup();
+        store.stopBackup();
+        try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
+            List<Increment> tail = Chain.read(chainIn(storage)).ranges().get(0).from(2);
+            Increment last = tail.get(0);
+            Position start = last.start();
+            Chain.writeHead(last, new Overwrites());
+            for (Increment increment : tail) {
+                increment.file().delete();
+            }
+            if (replaced) {
+                try (Increment.Writer empty = new Increment.Writer(last.file(), start, true, bytes -> {})) {
+                    empty.publish(1, InSync.NEVER, true);
+                }
+            }
+            assertThat(Chain.read(chainIn(storage)).problems())
+                    .singleElement()
+                    .asString()
+                    .contains("lacks its newest");
+        }
+        assertThatThrownBy(this::latestRevision).hasMessageContaining("--to-revision=2 to accept the loss");
+    }
+
     @Test
     void restartMarkerExpiresWithItsIncrement() throws IOException {
         for (String key : List.of("a", "b", "c")) {
             start();
-            store.putEach(key, key);
+            store.putEach(key, key, key);
             store.stopBackup();
             if (key.equals("b")) {
                 try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of());
                         SnapshotCopy copy = new SnapshotCopy(store.state)) {
-                    Location chain = MemberDirectory.chainsIn(storage.root()
-                                    .resolve(store.directory.path().name()))
-                            .get(0);
-                    copy.write(chain.resolve(FullSnapshot.name(copy.index(), store.millis.get())), bytes -> {});
+                    copy.write(
+                            chainIn(storage).resolve(FullSnapshot.name(copy.index(), store.millis.get())), bytes -> {});
                 }
             }
         }
@@ -217,7 +247,13 @@ class RestrictedBucketTest {
         store.directory.close();
 
         assertThat(restartMarkers()).containsExactly(markers.get(1));
-        assertThat(latestRevision()).isEqualTo(7);
+        assertThat(latestRevision()).isEqualTo(10);
+    }
+
+    private Location chainIn(BackupStorage storage) throws IOException {
+        return MemberDirectory.chainsIn(
+                        storage.root().resolve(store.directory.path().name()))
+                .get(0);
     }
 
     private List<String> restartMarkers() {

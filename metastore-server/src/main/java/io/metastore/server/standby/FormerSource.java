@@ -4,9 +4,11 @@ import com.google.common.collect.Comparators;
 import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
+import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -29,17 +31,26 @@ final class FormerSource {
     private final Replica replica;
     private final StateMachine state;
     private final Supplier<Source> connections;
+    private final SourceProbe probe;
+    private final SourceAddresses addresses;
     private final Scope lifetime;
     private final Duration checkInterval;
     private volatile boolean running;
 
     /** @param connections fails unless the server has the source's cluster ID */
-    FormerSource(Replica replica, Supplier<Source> connections, Scope lifetime, Duration verifyInterval) {
+    FormerSource(
+            Replica replica,
+            Supplier<Source> connections,
+            SourceProbe probe,
+            SourceAddresses addresses,
+            Scope lifetime) {
         this.replica = replica;
         this.state = replica.state();
         this.connections = connections;
+        this.probe = probe;
+        this.addresses = addresses;
         this.lifetime = lifetime;
-        this.checkInterval = Comparators.min(verifyInterval, MAX_CHECK_INTERVAL);
+        this.checkInterval = Comparators.min(probe.config().verifyInterval(), MAX_CHECK_INTERVAL);
     }
 
     /** Empty while all is well. Any thread may call it. */
@@ -63,23 +74,39 @@ final class FormerSource {
     /** Does not fence the source: after a failover drill, it is still the cluster that the clients use. */
     private void reportReturn() {
         while (true) {
-            boolean responds = responds();
-            if (responds && !running) {
-                LOG.error(RUNNING);
+            try {
+                Optional<String> url =
+                        addresses.clientUrls().stream().filter(this::respondsAt).findFirst();
+                if (url.isPresent() && !running) {
+                    LOG.error(RUNNING + " endpoint={}", url.get());
+                }
+                running = url.isPresent();
+            } catch (IOException unreadable) {
+                LOG.warn("cannot read the source's addresses error={}", unreadable.toString());
             }
-            running = responds;
             lifetime.sleep(checkInterval);
         }
     }
 
-    private boolean responds() {
+    private boolean respondsAt(String url) {
+        lifetime.check();
         try {
-            connections.get().close();
-            return true;
-        } catch (RuntimeException failed) {
-            LOG.debug("the former source does not respond", failed);
+            return !isOwn(probe.withoutLogin(url)
+                    .query(state.standby().getSourceClusterId(), lifetime, SourceInfo::requireSameCluster));
+        } catch (StandbyException failed) {
+            // The connection logs its own failures, except for an unusable TLS file or URL.
+            if (failed.getCause() instanceof IllegalArgumentException) {
+                LOG.warn("cannot check the former source endpoint={} error={}", url, failed.reason());
+            }
             return false;
         }
+    }
+
+    /** A failover can move the source's address to this cluster, which may also have the same IDs. */
+    private boolean isOwn(ResponseHeader header) {
+        StandbyState promoted = state.standby();
+        return header.getRevision() >= promoted.getPromotedRevision() + promoted.getPromotionBump()
+                && state.members().members().stream().anyMatch(member -> member.id() == header.getMemberId());
     }
 
     /** Every member tries this, because the promoting leader may have crashed before its seal. */

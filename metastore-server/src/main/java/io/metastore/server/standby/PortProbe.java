@@ -25,12 +25,8 @@ final class PortProbe {
 
     private PortProbe() {}
 
-    /** A reason to doubt that a server is down. The subject of a probe's finding is the URL. */
-    record Finding(String subject, boolean accepted, String reason) {
-        String text() {
-            return subject + " " + reason;
-        }
-    }
+    /** An address that did not refuse the connection. */
+    record Finding(String url, boolean accepted, String reason) {}
 
     /** Probes all addresses of the URLs at once, until one accepts the connection. */
     static List<Finding> run(Collection<String> urls, Scope scope) throws IOException {

@@ -89,7 +89,7 @@ final class Promoter {
         }
         PromoteResponse.Builder details = PromoteResponse.newBuilder();
         if (!request.getIgnoreSource()) {
-            requireLost(scope);
+            requireLost(scope, details);
         }
         StandbyStep step = StandbyStep.newBuilder()
                 .setForcePromotion(request.getForceBump())
@@ -119,8 +119,9 @@ final class Promoter {
         return details.build();
     }
 
-    private void requireLost(Scope scope) {
-        Optional<String> sign = search.signOfLife(scope);
+    private void requireLost(Scope scope, PromoteResponse.Builder response) {
+        Optional<String> sign = search.signOfLife(
+                scope, member -> response.addNotes("Member " + member + " did not probe the source."));
         String detail = "";
         // A request explains more than a connection, and may reach the source through an HTTP proxy.
         if (probe != null) {

@@ -69,7 +69,8 @@ final class SessionLoop implements AutoCloseable {
                 "StandbyAddresses",
                 request -> CompletableFuture.completedFuture(
                         String.join("\n", files.addresses().confirmed()).getBytes(StandardCharsets.UTF_8)));
-        formerSource = new FormerSource(replica, () -> connect(lifetime), lifetime, config.verifyInterval());
+        formerSource = new FormerSource(
+                replica, () -> connect(lifetime), new SourceProbe(config, threads), files.addresses(), lifetime);
         thread = threads.newThread(this::run);
     }
 

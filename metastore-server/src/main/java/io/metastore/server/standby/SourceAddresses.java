@@ -87,28 +87,28 @@ final class SourceAddresses {
      *
      * @param ownUrls those of the standby's members, which may have the same peer URLs as the source's
      */
-    Optional<PortProbe.Finding> signOfLife(List<String> ownUrls, Scope scope) {
-        try {
-            List<String> lines = Stream.concat(configured.stream(), stored().stream())
-                    .distinct()
-                    .toList();
-            if (lines.isEmpty()) {
-                return Optional.of(new PortProbe.Finding(
-                        "the leader", false, "runs without --standby-of, and does not know its address"));
-            }
-            List<InetSocketAddress> own =
-                    ownUrls.stream().flatMap(SourceAddresses::resolve).toList();
-            List<String> urls = lines.stream()
-                    .filter(line ->
-                            !line.startsWith(PEER) || resolve(urlOf(line)).noneMatch(own::contains))
-                    .map(SourceAddresses::urlOf)
-                    .toList();
-            return PortProbe.run(urls, scope).stream()
-                    .filter(finding -> finding.accepted() || lines.contains(finding.subject()))
-                    .findFirst();
-        } catch (IOException failure) {
-            return Optional.of(new PortProbe.Finding("it", false, "cannot be probed: " + failure));
+    Optional<String> signOfLife(List<String> ownUrls, Scope scope) throws IOException {
+        List<String> clientUrls = clientUrls();
+        if (clientUrls.isEmpty()) {
+            throw new IOException("the member runs without --standby-of, and does not know its address");
         }
+        List<InetSocketAddress> own =
+                ownUrls.stream().flatMap(SourceAddresses::resolve).toList();
+        Stream<String> peerUrls = stored().stream()
+                .filter(line -> line.startsWith(PEER))
+                .map(SourceAddresses::urlOf)
+                .filter(url -> resolve(url).noneMatch(own::contains));
+        return PortProbe.run(Stream.concat(clientUrls.stream(), peerUrls).toList(), scope).stream()
+                .filter(finding -> finding.accepted() || clientUrls.contains(finding.url()))
+                .map(finding -> finding.url() + " " + finding.reason())
+                .findFirst();
+    }
+
+    List<String> clientUrls() throws IOException {
+        return Stream.concat(configured.stream(), stored().stream())
+                .filter(line -> !line.startsWith(PEER))
+                .distinct()
+                .toList();
     }
 
     private List<String> stored() throws IOException {

@@ -10,6 +10,7 @@ import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.Member;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberListResponse;
+import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
@@ -29,7 +30,7 @@ final class SourceInfo {
      * Checks the cluster ID before any password is sent. An error has no ID, but a watch responds with one even if it denies
      * access.
      */
-    static void requireSameCluster(Source source) {
+    static ResponseHeader requireSameCluster(Source source) {
         // The empty range is refused, so that no watcher remains.
         WatchRequest refused = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
@@ -55,7 +56,7 @@ final class SourceInfo {
         try {
             call.sendMessage(refused);
             call.request(1);
-            source.checked(source.scope()
+            return source.checked(source.scope()
                     .within(source.invoker().timeout(), "identifying the source")
                     .await(first)
                     .getHeader());

@@ -2,12 +2,16 @@ package io.metastore.server.standby;
 
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.cluster.Member;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,40 +33,55 @@ final class SourceSearch {
         LeaderCall.register(replica, METHOD, request -> CompletableFuture.supplyAsync(this::probeForLeader, probes));
     }
 
-    /** Returns why the source may be running. Other members count only if the source accepts their connection. */
-    Optional<String> signOfLife(Scope scope) {
-        List<CompletableFuture<String>> others = replica.state().members().members().stream()
-                .filter(member -> member.id() != replica.memberId())
-                .map(this::probeFrom)
-                .toList();
-        return probe(scope).map(PortProbe.Finding::text).or(() -> others.stream()
-                .map(scope::await)
-                .filter(sign -> !sign.isEmpty())
-                .findFirst());
+    /**
+     * Returns why the source may be running.
+     *
+     * @param skipped receives the other members that are down or cannot probe, which must not prevent a promotion
+     */
+    Optional<String> signOfLife(Scope scope, Consumer<String> skipped) {
+        Map<Member, CompletableFuture<byte[]>> others = new LinkedHashMap<>();
+        for (Member member : replica.state().members().members()) {
+            if (member.id() != replica.memberId()) {
+                others.put(
+                        member, CompletableFuture.completedFuture(member.id()).thenCompose(id -> replica.peers()
+                                .call(id, METHOD, new byte[0], timeout)));
+            }
+        }
+        try {
+            return probe(scope).or(() -> firstSign(others, scope, skipped));
+        } catch (IOException failure) {
+            return Optional.of("the leader cannot probe it: " + failure.getMessage());
+        }
     }
 
-    /** A member that is down, or too old to know the request, must not prevent the promotion. */
-    private CompletableFuture<String> probeFrom(Member member) {
-        return CompletableFuture.completedFuture(member.id())
-                .thenCompose(id -> replica.peers().call(id, METHOD, new byte[0], timeout))
-                .thenApply(sign -> sign.length == 0
-                        ? ""
-                        : new String(sign, StandardCharsets.UTF_8) + " from member " + member.name())
-                .exceptionally(failure -> {
-                    LOG.warn("member did not probe the source member={} error={}", member.name(), failure.getMessage());
-                    return "";
-                });
+    private static Optional<String> firstSign(
+            Map<Member, CompletableFuture<byte[]>> probes, Scope scope, Consumer<String> skipped) {
+        for (Map.Entry<Member, CompletableFuture<byte[]>> probe : probes.entrySet()) {
+            Member member = probe.getKey();
+            String name = member.hasStarted() ? member.name() : Long.toHexString(member.id());
+            try {
+                byte[] sign = scope.await(probe.getValue());
+                if (sign.length > 0) {
+                    return Optional.of("for member " + name + ", " + new String(sign, StandardCharsets.UTF_8));
+                }
+            } catch (RuntimeException failure) {
+                scope.check();
+                LOG.warn("member did not probe the source member={} error={}", name, failure.getMessage());
+                skipped.accept(name);
+            }
+        }
+        return Optional.empty();
     }
 
     private byte[] probeForLeader() {
-        return probe(new Scope(() -> {}))
-                .filter(PortProbe.Finding::accepted)
-                .map(PortProbe.Finding::text)
-                .orElse("")
-                .getBytes(StandardCharsets.UTF_8);
+        try {
+            return probe(new Scope(() -> {})).orElse("").getBytes(StandardCharsets.UTF_8);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
-    private Optional<PortProbe.Finding> probe(Scope scope) {
+    private Optional<String> probe(Scope scope) throws IOException {
         return addresses.signOfLife(
                 replica.state().members().members().stream()
                         .flatMap(member -> Stream.concat(member.peerUrls().stream(), member.clientUrls().stream()))

@@ -21,7 +21,7 @@ class SourceAddressesTest {
     Path dataDir;
 
     @Test
-    void refusedConnectionIsNoSignOfLife() {
+    void refusedConnectionIsNoSignOfLife() throws IOException {
         assertThat(signOfLife(FreePorts.next())).isEmpty();
     }
 
@@ -50,16 +50,28 @@ class SourceAddressesTest {
             assertThat(addresses.signOfLife(List.of(peer.replace("127.0.0.1", "localhost")), scope))
                     .isEmpty();
             for (int queued = 0; queued < 2; queued++) {
-                assertThat(addresses.signOfLife(List.of(), scope).orElseThrow().text())
+                assertThat(addresses.signOfLife(List.of(), scope).orElseThrow())
                         .isEqualTo(peer + " accepts connections");
             }
             assertThat(addresses.signOfLife(List.of(), scope)).isEmpty();
         }
     }
 
-    private Optional<String> signOfLife(int port) {
+    @Test
+    void unlistedClientUrlIsProbed() throws IOException {
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            String url = "http://127.0.0.1:" + listener.getLocalPort();
+            int listed = FreePorts.next();
+            Files.createDirectory(dataDir.resolve("member"));
+            new SourceAddresses(dataDir, List.of("http://127.0.0.1:" + listed))
+                    .confirm(List.of(Member.newBuilder().addClientURLs(url).build()));
+
+            assertThat(signOfLife(listed)).contains(url + " accepts connections");
+        }
+    }
+
+    private Optional<String> signOfLife(int port) throws IOException {
         return new SourceAddresses(dataDir, List.of("http://127.0.0.1:" + port))
-                .signOfLife(List.of(), new Scope(() -> {}))
-                .map(PortProbe.Finding::text);
+                .signOfLife(List.of(), new Scope(() -> {}));
     }
 }

@@ -65,6 +65,7 @@ class StandbyTest {
     @TempDir
     Path directory;
 
+    private final HttpClient http = HttpClient.newHttpClient();
     private EmbeddedMembers source;
     private EmbeddedMembers standby;
     private Client theirs;
@@ -242,27 +243,34 @@ class StandbyTest {
 
         source.close();
         standby.kill(follower);
-        Eventually.answer(
-                Client.BOUND,
-                () -> assertThat(ours.command("promote", "--force").text()).containsIgnoringCase("promoted at"));
+        assertThat(ours.command("promote", "--force").text())
+                .contains("Promoted at", "Member m" + follower + " did not probe");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void reportsASourceThatReturnsAfterAForcedPromotion(boolean restarts) {
+    void reportsASourceThatReturnsAfterAForcedPromotion(boolean restarts) throws Exception {
         follow();
         source.close();
         assertThat(ours.command("promote", "--force").text()).startsWith("Promoted");
         if (restarts) {
             standby.close();
+            Files.delete(Path.of(standby.flags.get(Flag.STANDBY_PASSWORD_FILE)));
             standby.start();
         }
-        ours.await(status ->
-                status.getState() == State.PROMOTED && status.getError().isEmpty());
+        awaitSplitBrain(0);
 
         source.start();
         ours.await(status -> status.getError().contains("two clusters may accept writes"));
+        awaitSplitBrain(1);
         assertThat(theirs.alarms()).isEmpty();
+
+        source.close();
+        try (EmbeddedMembers other = new EmbeddedMembers(directory.resolve("other"), 1)) {
+            other.flags.put(Flag.LISTEN_CLIENT_URLS, source.urls().get(0));
+            other.start();
+            awaitSplitBrain(0);
+        }
     }
 
     @Test
@@ -686,13 +694,20 @@ class StandbyTest {
         return KVGrpc.newBlockingStub(new MemberControl(standby.server(member)).directChannel());
     }
 
+    private void awaitSplitBrain(int value) {
+        Eventually.await(Client.BOUND, () -> "a split brain gauge of " + value, () -> get("/metrics")
+                .body()
+                .contains("\nmetastore_standby_split_brain " + value));
+    }
+
     private int httpStatus(String path) throws Exception {
-        return HttpClient.newHttpClient()
-                .send(
-                        HttpRequest.newBuilder(URI.create(standby.urls().get(0) + path))
-                                .build(),
-                        HttpResponse.BodyHandlers.discarding())
-                .statusCode();
+        return get(path).statusCode();
+    }
+
+    private HttpResponse<String> get(String path) throws Exception {
+        return http.send(
+                HttpRequest.newBuilder(URI.create(standby.urls().get(0) + path)).build(),
+                HttpResponse.BodyHandlers.ofString());
     }
 
     private BlockingQueue<WatchResponse> watch() throws InterruptedException {

@@ -148,9 +148,9 @@ final class Chain {
         return writtenRevision;
     }
 
-    /** The last index written here if the increments no longer reach it, or else 0. Auth and lease changes have no revision. */
-    long lostIndex() {
-        return ranges.stream().anyMatch(range -> range.end().index() >= headIndex) ? 0 : headIndex;
+    /** The last index written to a damaged chain, or else 0. A loss of auth or lease changes does not show in revisions. */
+    long damagedUpToIndex() {
+        return problems.isEmpty() ? 0 : headIndex;
     }
 
     /** The time in the {@link #HEAD} file, or 0. */
@@ -237,7 +237,8 @@ final class Chain {
                         || suspect.contains(each.file())
                         || resumed.contains(each.file().name())));
         reportGaps();
-        if (lostIndex() > 0 && problems.isEmpty()) {
+        Increment last = increments.isEmpty() ? null : increments.get(increments.size() - 1);
+        if (last != null && last.sequence() == headSequence && last.end().index() < headIndex) {
             problems.add(directory + " lacks its newest entries, up to index " + headIndex);
         }
     }

@@ -116,7 +116,8 @@ final class History {
 
         if (revision < tip.writtenRevision()
                 || tip.chains().stream()
-                        .anyMatch(chain -> chain.lostIndex() > span.last().index())
+                        .anyMatch(
+                                chain -> chain.damagedUpToIndex() > span.last().index())
                 || (!named && catalog.hasLostChainAfter(tip.lastMillis()))) {
             throw new IOException("the latest state is not restorable; pass --to-revision=" + revision
                     + " to accept the loss of later writes");

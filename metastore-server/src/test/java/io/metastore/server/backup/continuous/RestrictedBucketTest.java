@@ -196,23 +196,27 @@ class RestrictedBucketTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false", "true"})
-    void lostTailIsReportedEvenIfItHasNoRevision(boolean replaced) throws IOException {
+    @CsvSource({"missing,lacks its newest", "replaced,lacks its newest", "followed,gap after"})
+    void lostTailIsReportedEvenIfItHasNoRevision(String fate, String problem) throws IOException {
         start();
         store.putEach("a");
         store.apply(new Command.Compact(
                 CompactionRequest.newBuilder().setRevision(2).build()));
         store.awaitBackup();
+        store.awaitBackup(); // adds an empty increment
         store.stopBackup();
         try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
             List<Increment> tail = Chain.read(chainIn(storage)).ranges().get(0).from(2);
             Increment last = tail.get(0);
             Position start = last.start();
-            Chain.writeHead(last, new Overwrites());
-            for (Increment increment : tail) {
-                increment.file().delete();
+            last.file().delete();
+            if (!fate.equals("followed")) {
+                Chain.writeHead(last, new Overwrites());
+                for (Increment increment : tail) {
+                    increment.file().delete();
+                }
             }
-            if (replaced) {
+            if (fate.equals("replaced")) {
                 try (Increment.Writer empty = new Increment.Writer(last.file(), start, true, bytes -> {})) {
                     empty.publish(1, InSync.NEVER, true);
                 }
@@ -220,9 +224,27 @@ class RestrictedBucketTest {
             assertThat(Chain.read(chainIn(storage)).problems())
                     .singleElement()
                     .asString()
-                    .contains("lacks its newest");
+                    .contains(problem);
         }
         assertThatThrownBy(this::latestRevision).hasMessageContaining("--to-revision=2 to accept the loss");
+    }
+
+    @Test
+    void chainThatIsPrunedDuringItsVerificationIsNotDamaged() throws IOException {
+        start();
+        store.putEach("a", "b");
+        store.stopBackup();
+        s3.rule = (exchange, key) -> {
+            if (key.endsWith(".db")) {
+                s3.objects.clear();
+            }
+            return 0;
+        };
+        try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
+            Chain chain = Chain.read(chainIn(storage), true, Progress.none(), Set.of(), Set.of());
+            assertThat(chain.ranges()).isEmpty();
+            assertThat(chain.problems()).isEmpty();
+        }
     }
 
     @Test

@@ -242,6 +242,7 @@ groups:
       - alert: MetaStoreStandbySplitBrain
         expr: |
           max by (job) (metastore_standby_split_brain{job=~".*metastore.*"}) == 1
+        for: 2m
         labels:
           severity: critical
         annotations:

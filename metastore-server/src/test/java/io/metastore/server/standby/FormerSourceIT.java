@@ -26,6 +26,8 @@ class FormerSourceIT {
                 Client theirs = new Client(List.of(source.clientUrl()));
                 Client ours = new Client(standby.urls())) {
             standby.flags.putAll(Map.of(
+                    Flag.UNSAFE_NO_FSYNC,
+                    "false",
                     Flag.STANDBY_OF,
                     source.clientUrl(),
                     Flag.STANDBY_VERIFY_INTERVAL,
@@ -43,7 +45,7 @@ class FormerSourceIT {
             assertThat(ours.command("promote", "--force", "--ignore-source").text())
                     .startsWith("Promoted");
 
-            standby.close();
+            standby.kill(0);
             standby.following(standby).start();
             ours.await(status -> status.getError().contains("the source is running")); // at its stored address
 

@@ -243,8 +243,11 @@ class StandbyTest {
 
         source.close();
         standby.kill(follower);
-        assertThat(ours.command("promote", "--force").text())
-                .contains("Promoted at", "Member m" + follower + " did not probe");
+        // An election can make the command repeat its request.
+        Eventually.answer(Client.BOUND, () -> assertThat(
+                                ours.command("promote", "--force").text())
+                        .containsIgnoringCase("promoted at"))
+                .containsAnyOf("Member m" + follower + " did not probe", "Already promoted");
     }
 
     @ParameterizedTest

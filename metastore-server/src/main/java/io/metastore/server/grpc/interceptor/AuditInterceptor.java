@@ -73,15 +73,15 @@ public final class AuditInterceptor implements ServerInterceptor {
         @Override
         public void sendMessage(R message) {
             if (!staysOpen && message instanceof Message response) {
-                record.answer(response);
+                record.answer(response).end(Status.Code.OK);
             }
             super.sendMessage(message);
         }
 
         @Override
         public void close(Status status, Metadata trailers) {
-            super.close(status, trailers);
             record.end(status.getCode());
+            super.close(status, trailers);
         }
     }
 

@@ -155,7 +155,8 @@ public final class CallRecord {
     }
 
     /**
-     * Completes the record. Later calls are ignored. Never blocks.
+     * Completes the record. Later calls are ignored. Never blocks. Call it before sending the response or status, because a
+     * client that has its result may stop the member.
      */
     public void end(Status.Code result) {
         if (ENDED.compareAndSet(this, 0, 1)) {

@@ -148,18 +148,19 @@ public final class UnaryCalls {
                 return;
             }
             closed = true;
+            if (record != null) {
+                record.revision(reply.revision()).end(Status.Code.OK);
+            }
             counters.sent(reply.size());
             call.sendHeaders(new Metadata());
             boolean sent = GrpcErrors.send(call, reply);
             Status.Code result = sent ? Status.Code.OK : Status.Code.CANCELLED;
             counters.handled(result.value(), start);
+
             if (sent) {
                 call.close(Status.OK, new Metadata());
             }
             shared.slow.ended(timer, this, reply.size(), reply::integerField);
-            if (record != null) {
-                record.revision(reply.revision()).end(result);
-            }
         }
 
         /**
@@ -235,9 +236,9 @@ public final class UnaryCalls {
                 Status status = GrpcErrors.statusOf(failure);
                 closed = true;
                 counters.handled(status.getCode().value(), start);
+                auditEnd(shared.audit, record, credentials(), status);
                 call.close(status, new Metadata());
                 shared.slow.ended(timer, this, -1);
-                auditEnd(shared.audit, record, credentials(), status);
             }
         }
 
@@ -375,8 +376,8 @@ public final class UnaryCalls {
         private void close(Status status) {
             refused = true;
             counters.handled(status.getCode().value(), start);
-            call.close(status, new Metadata());
             auditEnd(audit, record, Credentials.of(call, headers), status);
+            call.close(status, new Metadata());
         }
     }
 }

@@ -101,10 +101,10 @@ public final class WatchService implements AutoCloseable {
 
     private static ServerCall.Listener<Request<WatchRequest>> refuse(
             ServerCall<Request<WatchRequest>, EncodedResponse> call, Status reason, @Nullable WatchAudit audit) {
-        call.close(reason, new Metadata());
         if (audit != null) {
             audit.closed(reason.getCode());
         }
+        call.close(reason, new Metadata());
         return new ServerCall.Listener<>() {};
     }
 

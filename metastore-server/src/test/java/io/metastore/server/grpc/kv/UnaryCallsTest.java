@@ -11,6 +11,9 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.config.SlowThresholds;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.grpc.interceptor.AuditInterceptor;
+import io.metastore.server.grpc.interceptor.Auditor;
 import io.metastore.server.grpc.interceptor.CallChecks;
 import io.metastore.server.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.grpc.wire.EncodedResponse;
@@ -22,7 +25,10 @@ import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.slowlog.SlowApplies;
 import io.metastore.server.metrics.slowlog.SlowCalls;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.ResponseBody;
+import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,17 +44,22 @@ class UnaryCallsTest {
 
     private boolean leaderKnown = true;
     private boolean learner;
-    private final UnaryCalls calls = new UnaryCalls(
-            new CallChecks(() -> learner, new LeaderMonitor(() -> leaderKnown), 1 << 20),
-            new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES),
-            new CallMetrics(new Metrics(), false),
-            new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),
-            null);
+    private UnaryCalls calls = callsWith(null);
+
+    private UnaryCalls callsWith(Auditor auditor) {
+        return new UnaryCalls(
+                new CallChecks(() -> learner, new LeaderMonitor(() -> leaderKnown), 1 << 20),
+                new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES),
+                new CallMetrics(new Metrics(), false),
+                new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),
+                auditor);
+    }
 
     /** A call whose response stays unread until the test signals completion. */
     private static final class Call extends ServerCall<Request<RangeRequest>, EncodedResponse> {
         private final List<Status> closeStatuses = new ArrayList<>();
         private boolean outOfMemory;
+        private int messages;
 
         @Override
         public void request(int messages) {}
@@ -58,6 +69,7 @@ class UnaryCallsTest {
 
         @Override
         public void sendMessage(EncodedResponse reply) {
+            messages++;
             if (outOfMemory) {
                 close(Status.CANCELLED, new Metadata()); // as gRPC does
                 throw new OutOfMemoryError("no room for a buffer of " + reply.size());
@@ -141,5 +153,31 @@ class UnaryCallsTest {
         assertThat(atLearner.closeStatuses)
                 .extracting(Status::getDescription)
                 .containsExactly(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
+    }
+
+    /** An embedding program may stop the member, and its audit log, as soon as it has the result. */
+    @Test
+    void callIsAuditedBeforeItsResultIsSent() {
+        try (MemoryEngine engine = new MemoryEngine();
+                StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
+            Call call = new Call();
+            List<Integer> sentBefore = new ArrayList<>();
+            Auditor auditor = new Auditor(
+                    (record, result) -> sentBefore.add(call.messages + call.closeStatuses.size()),
+                    new Access(state.auth(), null, connection -> null));
+            calls = callsWith(auditor);
+
+            sendRequest(call);
+            sendRequest(call); // fails, because the first response is unread
+            learner = true;
+            sendRequest(call);
+            new AuditInterceptor(auditor).interceptCall(call, new Metadata(), (audited, headers) -> {
+                audited.close(Status.OK, new Metadata());
+                return new ServerCall.Listener<>() {};
+            });
+
+            assertThat(call.closeStatuses).extracting(Status::isOk).containsExactly(true, false, false, true);
+            assertThat(sentBefore).containsExactly(0, 2, 3, 4);
+        }
     }
 }

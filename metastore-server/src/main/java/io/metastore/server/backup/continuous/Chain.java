@@ -238,7 +238,11 @@ final class Chain {
                         || resumed.contains(each.file().name())));
         reportGaps();
         Increment last = increments.isEmpty() ? null : increments.get(increments.size() - 1);
-        if (last != null && last.sequence() == headSequence && last.end().index() < headIndex) {
+        // Retention deletes the head of an expired chain before its increments.
+        if (last != null
+                && problems.isEmpty()
+                && last.end().index() < headIndex
+                && directory.resolve(HEAD).exists()) {
             problems.add(directory + " lacks its newest entries, up to index " + headIndex);
         }
     }

@@ -1,5 +1,6 @@
 package io.metastore.server.audit;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Status;
 import io.metastore.server.config.AuditConfig;
 import io.metastore.server.files.RotatingFile;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +55,7 @@ public final class AuditLog implements CallObserver, AutoCloseable {
     /** A write to a pipe can be interrupted. Interrupting a disk write blocks the caller until the disk responds. */
     private boolean toPipe;
 
-    // Confined to the writer thread.
+    // Confined to the writer thread until it exits.
     private @Nullable OutputStream out;
     private boolean mayEndInPartialLine;
     private long lostNotedInFile;
@@ -170,6 +172,7 @@ public final class AuditLog implements CallObserver, AutoCloseable {
             writeQueued();
             LockSupport.parkNanos(POLL_NANOS);
         }
+        retryAt = 0; // the disk may have recovered
         writeQueued();
         closeTarget();
     }
@@ -236,13 +239,12 @@ public final class AuditLog implements CallObserver, AutoCloseable {
     public void close() {
         stopping = true;
         wakeWriter();
-        try {
-            thread.join(CLOSE_MILLIS);
-            if (toPipe) {
-                thread.interrupt();
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
+        Uninterruptibles.joinUninterruptibly(thread, CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+        if (thread.isAlive() || !queue.isEmpty() || lost.sum() > lostNotedInFile) {
+            LOG.warn("audit log closed with unwritten lines", failure);
+        }
+        if (toPipe) {
+            thread.interrupt();
         }
     }
 }

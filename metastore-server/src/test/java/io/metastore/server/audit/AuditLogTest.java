@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -130,6 +131,25 @@ class AuditLogTest {
             assertThat(disk.taken()).contains("\"lost\":" + lost + "}");
             assertThat(log.lostLines()).isEqualTo(lost);
         }
+    }
+
+    @Test
+    void closeFlushesDespiteAnInterruptAndARecentFailure() {
+        ByteArrayOutputStream disk = new ByteArrayOutputStream();
+        AtomicBoolean failed = new AtomicBoolean();
+        try (AuditLog log = log(() -> {
+            if (!failed.getAndSet(true)) {
+                throw new IOException("disk full");
+            }
+            return disk;
+        })) {
+            put(log, "first");
+            Eventually.await(TIMEOUT, () -> "a failed write", () -> log.lostLines() == 1);
+            put(log, "last");
+            Thread.currentThread().interrupt();
+        }
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(disk.toString(StandardCharsets.UTF_8)).contains("\"lost\":1}", "last");
     }
 
     @Test

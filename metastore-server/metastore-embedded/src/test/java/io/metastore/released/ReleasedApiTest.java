@@ -26,6 +26,7 @@ class ReleasedApiTest {
             assertThat(released)
                     .contains(
                             "io.metastore.embedded.MetaStore is a class",
+                            "io.metastore.embedded.client.Query is a class",
                             "io.metastore.embedded.recipes.LeaderLatch is a class",
                             "io.metastore.server.config.GoDuration is a class",
                             "io.metastore.storage.mvcc.KeyBrowser is a class");

@@ -4,15 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compiles and runs a program written for preview C. It is a resource, so that refactorings leave it unchanged. */
+/** Compiles and runs the programs written for releases. They are resources, so that refactorings leave them unchanged. */
 @Timeout(300)
 class ReleasedProgramIT {
-    @Test
-    void clientRecipesAndMembershipStillWork(@TempDir Path directory) throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"c8131157", "bc863058"})
+    void programOfAReleaseStillWorks(String release, @TempDir Path directory) throws Exception {
         Path output = directory.resolve("output");
         Process program = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -20,7 +22,7 @@ class ReleasedProgramIT {
                         "-Djava.io.tmpdir=" + directory,
                         "-cp",
                         System.getProperty("java.class.path"),
-                        "src/test/resources/released/ReleasedClientApi.java")
+                        "src/test/resources/released/" + release + "/ReleasedClientApi.java")
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();

@@ -38,7 +38,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.tukaani.xz.XZInputStream;
 
 /** Opens data directories and backups that releases wrote. {@code released/expected.txt} describes them. */
@@ -58,7 +57,9 @@ class ReleasedDataTest {
         "a10d2fc2-memory, MEMORY",
         "a10d2fc2-memory, ROCKSDB",
         "c8131157, ROCKSDB",
-        "c8131157, MEMORY"
+        "c8131157, MEMORY",
+        "bc863058, ROCKSDB",
+        "bc863058, MEMORY"
     })
     void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
         unpack(sample);
@@ -76,10 +77,10 @@ class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @EnumSource
-    void standbyOpensWithAllItsDataAndStaysReadOnly(StorageEngine engine) throws Exception {
-        unpack("c8131157");
-        Map<String, String> expected = expected("c8131157");
+    @CsvSource({"c8131157, ROCKSDB", "c8131157, MEMORY", "bc863058, ROCKSDB", "bc863058, MEMORY"})
+    void standbyOpensWithAllItsDataAndStaysReadOnly(String sample, StorageEngine engine) throws Exception {
+        unpack(sample);
+        Map<String, String> expected = expected(sample);
 
         withMember("standby.etcd", engine, channel -> {
             assertThat(state(channel)).isEqualTo(expected);
@@ -95,7 +96,8 @@ class ReleasedDataTest {
     @CsvSource({
         "a10d2fc2-rocksdb, a10d2fc2-backup, ROCKSDB",
         "a10d2fc2-rocksdb, a10d2fc2-backup, MEMORY",
-        "c8131157, c8131157-backup, ROCKSDB"
+        "c8131157, c8131157-backup, ROCKSDB",
+        "bc863058, bc863058-backup, ROCKSDB"
     })
     void backupVerifiesAndRestores(String sample, String restored, StorageEngine engine) throws Exception {
         unpack(sample);

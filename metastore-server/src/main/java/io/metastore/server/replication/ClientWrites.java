@@ -8,8 +8,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.raft.Leadership;
-import io.metastore.server.peer.PeerTraffic;
 import io.metastore.server.scheduler.ClientConnection;
 import io.metastore.server.scheduler.WriteCost;
 import io.metastore.server.scheduler.WriteWindow;
@@ -19,6 +17,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes the writes of each network connection through its {@link WriteWindow}. The member's own commands, lease grants
@@ -26,12 +25,6 @@ import java.util.function.Consumer;
  */
 public final class ClientWrites implements WriteWindow.Pipeline {
     private static final Context.Key<ServerCall<?, ?>> REVOKE = Context.key("metastore-revoke");
-
-    /**
-     * The end of a deadline is kept for the commit and the response. Under overload every write waits as long as it may, and
-     * would otherwise expire after its work is done.
-     */
-    private static final long RESERVE_NANOS = 750_000_000;
 
     private final Replica replica;
     private final long maxWaitNanos;
@@ -43,15 +36,19 @@ public final class ClientWrites implements WriteWindow.Pipeline {
 
     /** Calls {@code propose} in the write's turn, or fails the listener without proposing. */
     public void schedule(
-            ServerCall<?, ?> call, Command command, OutcomeListener listener, Consumer<OutcomeListener> propose) {
+            ServerCall<?, ?> call,
+            @Nullable Deadline deadline,
+            Command command,
+            OutcomeListener listener,
+            Consumer<OutcomeListener> propose) {
         ClientConnection client = call.getAttributes().get(ClientConnection.KEY);
         if (client == null) {
             propose.accept(listener);
         } else if (client.loop().inEventLoop()) {
-            WriteWindow window = client.writes(this);
-            window.submit(new Scheduled(window, call, command, listener, propose));
+            WriteWindow window = client.writes(WriteCost.of(command), this);
+            window.submit(new Scheduled(window, call, deadline, listener, propose));
         } else {
-            client.loop().execute(() -> schedule(call, command, listener, propose));
+            client.loop().execute(() -> schedule(call, deadline, command, listener, propose));
         }
     }
 
@@ -62,8 +59,12 @@ public final class ClientWrites implements WriteWindow.Pipeline {
             return replica.proposer().submit(command);
         }
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        schedule(call, command, OutcomeListener.completing(outcome), listener -> replica.proposer()
-                .submit(command, listener));
+        schedule(
+                call,
+                Context.current().getDeadline(),
+                command,
+                OutcomeListener.completing(outcome),
+                listener -> replica.proposer().submit(command, listener));
         return outcome;
     }
 
@@ -83,65 +84,55 @@ public final class ClientWrites implements WriteWindow.Pipeline {
     }
 
     @Override
-    public long epoch() {
-        Leadership now = replica.raft().leadership();
-        PeerTraffic link = now.self() ? null : replica.peers().traffic().get(now.leaderMemberId());
-        return (now.term() << Integer.SIZE) + (link == null ? 0 : link.disconnects());
-    }
-
-    /** Measured on this member's disk, even if it is a follower. */
-    @Override
-    public long fsyncNanos() {
-        return replica.applier().clocks().fsync().usualNanos();
-    }
-
-    @Override
     public long applyNanos(long now) {
         return replica.applier().clocks().apply().nanos(now);
     }
 
-    @Override
-    public long commands() {
-        return replica.applier().appliedCommands();
-    }
-
-    private final class Scheduled extends WriteWindow.Write implements OutcomeListener {
+    private final class Scheduled implements WriteWindow.Write, OutcomeListener {
         private final WriteWindow window;
         private final ServerCall<?, ?> call;
         private final OutcomeListener listener;
         private final Consumer<OutcomeListener> propose;
-        private final long deadlineNanos;
+        private final @Nullable Deadline deadline;
+        private long queuedNanos;
         private long executionNanos;
 
         Scheduled(
                 WriteWindow window,
                 ServerCall<?, ?> call,
-                Command command,
+                @Nullable Deadline deadline,
                 OutcomeListener listener,
                 Consumer<OutcomeListener> propose) {
-            super(WriteCost.of(command));
+            this.deadline = deadline;
             this.window = window;
             this.call = call;
             this.listener = listener;
             this.propose = propose;
-            Deadline deadline = Context.current().getDeadline();
-            long left = deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
-            this.deadlineNanos = System.nanoTime() + Math.min(maxWaitNanos, Math.max(left / 4, left - RESERVE_NANOS));
         }
 
         @Override
-        protected void propose() {
+        public void propose() {
             propose.accept(this);
         }
 
         @Override
-        protected boolean isExpiredAt(long nanos) {
-            return call.isCancelled() || nanos - deadlineNanos >= 0;
+        public void waits(long now) {
+            queuedNanos = now;
+        }
+
+        @Override
+        public boolean isExpired(long now, long neededNanos) {
+            // gRPC cancels a call at its deadline.
+            return call.isCancelled()
+                    || now - queuedNanos >= maxWaitNanos
+                    || (neededNanos > 0
+                            && deadline != null
+                            && deadline.timeRemaining(TimeUnit.NANOSECONDS) < neededNanos);
         }
 
         /** Unlike a timeout, this error tells the client that the write had no effect. */
         @Override
-        protected void drop() {
+        public void drop() {
             listener.failed(
                     (replica.raft().leadership().hasLeader() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.NO_LEADER)
                             .exception());

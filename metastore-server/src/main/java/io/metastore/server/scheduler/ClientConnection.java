@@ -2,18 +2,17 @@ package io.metastore.server.scheduler;
 
 import io.grpc.Attributes;
 import io.netty.channel.EventLoop;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** A gRPC connection as the unit of fairness. */
 public final class ClientConnection {
     /** Set in the attributes of calls that came over a socket. */
     public static final Attributes.Key<ClientConnection> KEY = Attributes.Key.create("metastore-client");
 
-    private static final long SWEEP_MILLIS = 50;
-
     private final EventLoop loop;
-    private @Nullable WriteWindow writes;
+    private final Map<WriteCost, WriteWindow> writes = new EnumMap<>(WriteCost.class);
 
     public ClientConnection(EventLoop loop) {
         this.loop = loop;
@@ -24,10 +23,15 @@ public final class ClientConnection {
     }
 
     /** Event loop only. */
-    public WriteWindow writes(WriteWindow.Pipeline pipeline) {
-        if (writes == null) {
-            writes = new WriteWindow(pipeline, sweep -> loop.schedule(sweep, SWEEP_MILLIS, TimeUnit.MILLISECONDS));
+    public WriteWindow writes(WriteCost cost, WriteWindow.Pipeline pipeline) {
+        WriteWindow window = writes.get(cost);
+        if (window == null) {
+            window = new WriteWindow(
+                    pipeline,
+                    sweep -> loop.schedule(sweep, WriteWindow.SLICE_NANOS, TimeUnit.NANOSECONDS),
+                    cost.expectedNanos);
+            writes.put(cost, window);
         }
-        return writes;
+        return window;
     }
 }

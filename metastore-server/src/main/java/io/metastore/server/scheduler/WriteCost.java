@@ -6,38 +6,39 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.state.Command;
 import java.util.List;
 
-/**
- * The expected time to apply a command.
- *
- * @param unbounded whether the time also depends on the number of keys in a range or lease
- */
-public record WriteCost(long nanos, boolean unbounded) {
-    private static final long OPERATION_NANOS = 10_000;
-    private static final long BYTE_NANOS = 10;
-    private static final long SMALL_NANOS = 400_000;
+/** Writes of each class have their own {@link WriteWindow}, so that small ones overtake. */
+public enum WriteCost {
+    SMALL(0),
 
-    public static WriteCost of(Command command) {
-        if (command instanceof Command.Asked asked) {
-            return of(asked.command());
-        }
-        if (command instanceof Command.Put put) {
-            return new WriteCost(
-                    OPERATION_NANOS + BYTE_NANOS * put.request().getSerializedSize(),
-                    put.request().getIgnoreValue());
-        }
-        if (command instanceof Command.Txn txn) {
-            TxnRequest request = txn.request();
-            int operations = Math.max(1, Math.max(request.getSuccessCount(), request.getFailureCount()));
-            return new WriteCost(
-                    OPERATION_NANOS * operations + BYTE_NANOS * request.getSerializedSize(), isUnbounded(request));
-        }
-        boolean oneKey = command instanceof Command.DeleteRange delete
-                && delete.request().getRangeEnd().isEmpty();
-        return new WriteCost(OPERATION_NANOS, !oneKey);
+    /** The write is large, or its apply time depends on the number of keys in a range or lease. */
+    COSTLY(WriteWindow.SLICE_NANOS / 4);
+
+    private static final int SMALL_BYTES = 32 << 10;
+
+    /** The apply time that is assumed until one has been measured. */
+    final long expectedNanos;
+
+    WriteCost(long expectedNanos) {
+        this.expectedNanos = expectedNanos;
     }
 
-    boolean isSmall() {
-        return !unbounded && nanos <= SMALL_NANOS;
+    public static WriteCost of(Command command) {
+        return isSmall(command) ? SMALL : COSTLY;
+    }
+
+    private static boolean isSmall(Command command) {
+        if (command instanceof Command.Asked asked) {
+            return isSmall(asked.command());
+        }
+        if (command instanceof Command.Put put) {
+            return put.request().getSerializedSize() <= SMALL_BYTES
+                    && !put.request().getIgnoreValue();
+        }
+        if (command instanceof Command.Txn txn) {
+            return txn.request().getSerializedSize() <= SMALL_BYTES && !isUnbounded(txn.request());
+        }
+        return command instanceof Command.DeleteRange delete
+                && delete.request().getRangeEnd().isEmpty();
     }
 
     private static boolean isUnbounded(TxnRequest txn) {

@@ -5,183 +5,157 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the work that one connection has in the Raft pipeline, where nothing can overtake. Its other writes wait here,
- * so a flood queues behind itself, and a write whose caller has left is dropped. Small, large and range writes queue apart. Confined
- * to the connection's event loop.
+ * Lets a connection have as many writes in the Raft pipeline as keep the apply thread busy. Nothing can overtake in the
+ * log, so more would only delay other clients. The rest wait here. Confined to the connection's event loop.
+ *
+ * <p>The window is measured in apply time: one slice, plus the round trip to disks and peers. It grows by any time that
+ * the apply thread idles, so a slow link, a stall or an election does not close it.
  */
 public final class WriteWindow {
-    /** The apply time that a queue may have in flight if disks and links add no latency. */
-    private static final long MIN_WINDOW_NANOS = 5_000_000;
+    /** The backlog that a connection may put in front of the others, and the interval at which waiting writes are checked. */
+    static final long SLICE_NANOS = 10_000_000;
 
-    /** The window covers this many round trips to disks and peers, so that they do not limit throughput. */
-    private static final int ROUND_TRIPS = 3;
+    /** A queue that has not been empty for this long is overloaded. */
+    static final long OVERLOAD_NANOS = 2_000_000_000;
 
-    /** Latency up to this multiple of the time spent on applying is taken for queueing, which a larger window would add to. */
-    private static final int WORK_PER_APPLY = 8;
+    /** The number of samples that the estimates average. */
+    private static final int SAMPLES = 8;
 
-    /** This many writes fit the window whatever their size, and before the cost of their ranges is known. */
-    private static final int MIN_WRITES = 4;
-
-    private static final long LONG_APPLY_NANOS = 50_000_000;
-
-    private static final long MAX_PAUSE_NANOS = 2_000_000_000;
-
-    /** The member's state. */
+    /** The member's clocks. */
     public interface Pipeline {
         long nanoTime();
 
-        /** Changes whenever proposals may have been lost. */
-        long epoch();
-
-        /** The usual duration of an fsync of the log. */
-        long fsyncNanos();
-
         /** The total time that the apply thread has worked. */
         long applyNanos(long now);
-
-        /** The total number of applied commands. */
-        long commands();
     }
 
     /** A write that gets exactly one call of {@link #propose} or {@link #drop}. */
-    public abstract static class Write {
-        private final WriteCost cost;
-        private long chargedNanos;
-        private long epoch;
-        private long startNanos;
-        private long applyNanosAtStart;
-
-        protected Write(WriteCost cost) {
-            this.cost = cost;
-        }
-
+    public interface Write {
         /** Proposes the write, and calls {@link WriteWindow#completed} then or later. */
-        protected abstract void propose();
+        void propose();
 
-        /** Whether it is too late at this time to propose the write. */
-        protected abstract boolean isExpiredAt(long nanos);
+        /** Called before the write is queued. */
+        void waits(long now);
 
-        protected abstract void drop();
-    }
+        /** Whether its caller has left, or will have left after {@code neededNanos}. */
+        boolean isExpired(long now, long neededNanos);
 
-    private static final class Flow {
-        final Queue<Write> waiting = new ArrayDeque<>();
-        long inFlightNanos;
-        long resumeNanos;
-        boolean paused;
+        void drop();
     }
 
     private final Pipeline pipeline;
-    private final Executor later;
-    private final Flow small = new Flow();
-    private final Flow large = new Flow();
-    private final Flow ranges = new Flow();
-    private final List<Flow> flows = List.of(small, large, ranges);
-    private long minLatencyNanos;
-    private long epoch;
+    private final Executor afterSlice;
+    private final Queue<Write> waiting = new ArrayDeque<>();
+    private long waitingSince;
+    private int inFlight;
+    private long meanApplyNanos;
+    private int samples;
+
+    /** One write per round trip is timed. */
+    private @Nullable Write timed;
+
+    private long timedSince;
+    private long applyNanosBeforeTimed;
     private long roundTripNanos;
+    private long lastLatencyNanos;
 
-    /** The recent apply time of this connection's unbounded writes. */
-    private long unboundedNanos = MIN_WINDOW_NANOS / MIN_WRITES;
-
-    /** The member's count of commands if no other client has written since this one's last long apply. */
-    private long commandsIfAlone;
+    /** The shorter of the last two latencies, which one pause cannot raise. */
+    private long latencyNanos;
 
     private boolean draining;
     private boolean sweepScheduled;
 
-    /** @param later runs a task on the event loop after a short delay */
-    public WriteWindow(Pipeline pipeline, Executor later) {
+    /**
+     * @param afterSlice runs a task on the event loop after {@link #SLICE_NANOS}
+     * @param expectedNanos the apply time of a write until one has been measured
+     */
+    WriteWindow(Pipeline pipeline, Executor afterSlice, long expectedNanos) {
         this.pipeline = pipeline;
-        this.later = later;
-        this.commandsIfAlone = pipeline.commands();
+        this.afterSlice = afterSlice;
+        this.meanApplyNanos = expectedNanos;
     }
 
     public void submit(Write write) {
-        checkEpoch();
-        Flow flow = flowOf(write);
-        if (flow.waiting.isEmpty() && isOpen(flow)) {
-            start(flow, write);
-        } else {
-            flow.waiting.add(write);
-            scheduleSweep();
+        if (waiting.isEmpty() && isOpen()) {
+            start(write);
+            return;
         }
+        long now = pipeline.nanoTime();
+        if (waiting.isEmpty()) {
+            waitingSince = now;
+        }
+        write.waits(now);
+        waiting.add(write);
+        scheduleSweep();
     }
 
     /** Releases the window. The apply time is negative if the write was not applied. */
+    @SuppressWarnings("ReferenceEquality")
     public void completed(Write write, long applyNanos) {
-        Flow flow = flowOf(write);
-        if (write.epoch == epoch) {
-            flow.inFlightNanos -= write.chargedNanos;
-        }
+        inFlight--;
         if (applyNanos >= 0) {
-            learn(write, applyNanos);
+            samples = Math.min(samples + 1, SAMPLES);
+            meanApplyNanos += (applyNanos - meanApplyNanos) / samples;
         }
-        drain(flow);
-    }
-
-    private void learn(Write write, long applyNanos) {
-        long now = pipeline.nanoTime();
-        long latency = now - write.startNanos;
-        long idle = Math.max(0, latency - WORK_PER_APPLY * (pipeline.applyNanos(now) - write.applyNanosAtStart));
-        // The window at most doubles per round trip, so that one pause does not open it.
-        roundTripNanos = Math.min(idle, roundTripNanos + write.chargedNanos / ROUND_TRIPS);
-
-        if (!write.cost.unbounded()) {
-            minLatencyNanos = minLatencyNanos == 0 ? latency : Math.min(minLatencyNanos, latency);
-        }
-        commandsIfAlone++;
-        if (!write.cost.unbounded()) {
-            return;
-        }
-        unboundedNanos = Math.max(applyNanos, unboundedNanos / 2);
-        if (applyNanos >= LONG_APPLY_NANOS) {
-            if (pipeline.commands() > commandsIfAlone) {
-                // The other clients get the apply thread for as long as this one had it.
-                ranges.paused = true;
-                ranges.resumeNanos = now + Math.min(applyNanos, MAX_PAUSE_NANOS);
+        if (write == timed) {
+            timed = null;
+            if (applyNanos >= 0) {
+                measureRoundTrip(applyNanos);
             }
-            commandsIfAlone = pipeline.commands();
         }
+        drain();
     }
 
-    private Flow flowOf(Write write) {
-        return write.cost.isSmall() ? small : write.cost.unbounded() ? ranges : large;
+    private void measureRoundTrip(long applyNanos) {
+        long now = pipeline.nanoTime();
+        long latency = now - timedSince;
+        latencyNanos = Math.min(latency, lastLatencyNanos);
+        lastLatencyNanos = latency;
+        // Latency includes the backlog, so the estimate decays unless the apply thread idles.
+        long decayed = roundTripNanos - roundTripNanos / SAMPLES;
+        roundTripNanos = Math.max(0, Math.min(latency - applyNanos, decayed + idleNanos(now)));
     }
 
-    private boolean isOpen(Flow flow) {
-        flow.paused = flow.paused && pipeline.nanoTime() - flow.resumeNanos < 0;
-        // A slow disk or link needs a larger window even while the apply thread is busy.
-        long unavoidable = Math.max(minLatencyNanos / WORK_PER_APPLY, pipeline.fsyncNanos());
-        return !flow.paused
-                && flow.inFlightNanos < MIN_WINDOW_NANOS + Math.max(unavoidable, ROUND_TRIPS * roundTripNanos);
+    /** The time that the apply thread has idled since the timed write was proposed. */
+    private long idleNanos(long now) {
+        return now - timedSince - (pipeline.applyNanos(now) - applyNanosBeforeTimed);
     }
 
-    private void start(Flow flow, Write write) {
-        write.epoch = epoch;
-        write.startNanos = pipeline.nanoTime();
-        write.applyNanosAtStart = pipeline.applyNanos(write.startNanos);
-        write.chargedNanos = Math.max(
-                Math.min(write.cost.nanos(), MIN_WINDOW_NANOS / MIN_WRITES),
-                write.cost.unbounded() ? unboundedNanos : 0);
-        flow.inFlightNanos += write.chargedNanos;
+    private boolean isOpen() {
+        // One write is not counted, so that the next is ready when a long one completes.
+        long excess = (inFlight - 1) * meanApplyNanos - SLICE_NANOS - roundTripNanos;
+        // Without a timed write nothing would notice that the apply thread idles.
+        return excess < 0 || timed == null || excess < idleNanos(pipeline.nanoTime());
+    }
+
+    private void start(Write write) {
+        if (timed == null) {
+            timed = write;
+            timedSince = pipeline.nanoTime();
+            applyNanosBeforeTimed = pipeline.applyNanos(timedSince);
+        }
+        inFlight++;
         write.propose();
     }
 
-    private void drain(Flow flow) {
-        if (draining) {
-            return; // a write has failed at once
+    private void drain() {
+        if (draining || waiting.isEmpty()) {
+            return; // draining, if a write has failed at once
         }
         draining = true;
         try {
-            while (!flow.waiting.isEmpty() && isOpen(flow)) {
-                Write next = flow.waiting.remove();
-                if (next.isExpiredAt(pipeline.nanoTime())) {
+            long now = pipeline.nanoTime();
+            // Under overload, each write would leave the queue just in time to expire in the pipeline.
+            long needed = now - waitingSince < OVERLOAD_NANOS ? 0 : 2 * latencyNanos;
+            while (!waiting.isEmpty() && isOpen()) {
+                Write next = waiting.remove();
+                if (next.isExpired(now, needed)) {
                     next.drop();
                 } else {
-                    start(flow, next);
+                    start(next);
                 }
             }
         } finally {
@@ -189,32 +163,20 @@ public final class WriteWindow {
         }
     }
 
-    /** Writes that were lost with a leader or link complete only by their timeout, and must not hold the window until then. */
-    private void checkEpoch() {
-        long current = pipeline.epoch();
-        if (current != epoch) {
-            epoch = current;
-            flows.forEach(flow -> flow.inFlightNanos = 0);
-        }
-    }
-
     private void scheduleSweep() {
-        if (!sweepScheduled && flows.stream().anyMatch(flow -> !flow.waiting.isEmpty())) {
+        if (!sweepScheduled && !waiting.isEmpty()) {
             sweepScheduled = true;
-            later.execute(this::sweep);
+            afterSlice.execute(this::sweep);
         }
     }
 
     private void sweep() {
         sweepScheduled = false;
-        checkEpoch();
         long now = pipeline.nanoTime();
-        for (Flow flow : flows) {
-            List<Write> expired = new ArrayList<>();
-            flow.waiting.removeIf(write -> write.isExpiredAt(now) && expired.add(write));
-            expired.forEach(Write::drop);
-            drain(flow);
-        }
+        List<Write> expired = new ArrayList<>();
+        waiting.removeIf(write -> write.isExpired(now, 0) && expired.add(write));
+        expired.forEach(Write::drop);
+        drain();
         scheduleSweep();
     }
 }

@@ -7,30 +7,63 @@ import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.storage.state.Command;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
+/** Simulates the pipeline: a write commits one round trip after its proposal, and then waits for the apply thread. */
 class WriteWindowTest implements WriteWindow.Pipeline {
+    private static final long STEP = 50_000;
     private static final long MILLI = 1_000_000;
-    private static final WriteCost PUT = WriteCost.of(new Command.Put(PutRequest.newBuilder()
-            .setValue(ByteString.copyFrom(new byte[2000]))
-            .build()));
-    private static final WriteCost DELETE = WriteCost.of(new Command.DeleteRange(DeleteRangeRequest.newBuilder()
-            .setRangeEnd(ByteString.copyFromUtf8("z"))
-            .build()));
+    private static final long SECOND = 1000 * MILLI;
 
-    private long now;
-    private long epoch = 1;
-    private long applyNanos;
-    private long commands;
-    private long deadline = Long.MAX_VALUE;
-    private int dropped;
-    private long fsyncNanos;
-    private final List<WriteWindow.Write> inFlight = new ArrayList<>();
+    private final Queue<Simulated> log = new ArrayDeque<>();
     private final Queue<Runnable> timer = new ArrayDeque<>();
-    private final WriteWindow window = new WriteWindow(this, timer::add);
+    private final WriteWindow window = new WriteWindow(this, this::afterSlice, WriteCost.COSTLY.expectedNanos);
+    private long now;
+    private long timerDue;
+    private long applyNanos;
+    private long roundTrip = MILLI;
+    private long stalledUntil;
+    private long idleWhileWaiting;
+    private int waiting;
+    private int dropped;
+    private int inTime;
+    private int late;
+
+    private final class Simulated implements WriteWindow.Write {
+        final long cost;
+        final long deadline;
+        long committed;
+        long worked;
+
+        Simulated(long cost, long timeout) {
+            this.cost = cost;
+            this.deadline = now + timeout;
+        }
+
+        @Override
+        public void propose() {
+            waiting--;
+            committed = now + roundTrip;
+            log.add(this);
+        }
+
+        @Override
+        public void waits(long since) {}
+
+        @Override
+        public boolean isExpired(long at, long neededNanos) {
+            return at + neededNanos >= deadline;
+        }
+
+        @Override
+        public void drop() {
+            waiting--;
+            dropped++;
+        }
+    }
 
     @Override
     public long nanoTime() {
@@ -38,144 +71,169 @@ class WriteWindowTest implements WriteWindow.Pipeline {
     }
 
     @Override
-    public long epoch() {
-        return epoch;
-    }
-
-    @Override
     public long applyNanos(long at) {
         return applyNanos;
     }
 
-    @Override
-    public long commands() {
-        return commands;
+    private void afterSlice(Runnable task) {
+        timerDue = now + WriteWindow.SLICE_NANOS;
+        timer.add(task);
     }
 
-    @Override
-    public long fsyncNanos() {
-        return fsyncNanos;
-    }
-
-    private void submit(WriteCost cost, int count) {
+    private void submit(int count, long cost, long timeout) {
         for (int i = 0; i < count; i++) {
-            window.submit(new WriteWindow.Write(cost) {
-                @Override
-                protected void propose() {
-                    inFlight.add(this);
-                }
-
-                @Override
-                protected boolean isExpiredAt(long nanos) {
-                    return nanos >= deadline;
-                }
-
-                @Override
-                protected void drop() {
-                    dropped++;
-                }
-            });
+            waiting++;
+            window.submit(new Simulated(cost, timeout));
         }
     }
 
-    private void applyAll(long waitNanos, long nanosEach) {
-        List<WriteWindow.Write> batch = List.copyOf(inFlight);
-        inFlight.clear();
-        now += waitNanos + nanosEach * batch.size();
-        applyNanos += nanosEach * batch.size();
-        for (WriteWindow.Write write : batch) {
-            commands++;
-            window.completed(write, nanosEach);
+    private void run(long nanos) {
+        for (long end = now + nanos; now < end; ) {
+            Simulated head = log.peek();
+            boolean busy = head != null && now >= Math.max(head.committed, stalledUntil);
+            now += STEP;
+            if (busy) {
+                apply(head);
+            } else if (waiting > 0) {
+                idleWhileWaiting += STEP;
+            }
+            if (!timer.isEmpty() && now >= timerDue) {
+                timer.remove().run();
+            }
         }
     }
 
-    @Test
-    void floodKeepsThePipelineShortAndCompletes() {
-        submit(PUT, 5000);
-        while (!inFlight.isEmpty()) {
-            assertThat(inFlight).hasSizeLessThan(250);
-            applyAll(MILLI, 30_000);
+    private void apply(Simulated write) {
+        applyNanos += STEP;
+        write.worked += STEP;
+        if (write.worked >= write.cost) {
+            log.remove();
+            inTime += now <= write.deadline ? 1 : 0;
+            late += now <= write.deadline ? 0 : 1;
+            window.completed(write, write.cost);
         }
-        assertThat(commands).isEqualTo(5000);
+    }
+
+    private long backlog() {
+        return log.stream().mapToLong(write -> write.cost).sum();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 50", "1, 5000", "1, 300000", "5, 50", "5, 300000"})
+    void applyThreadNeverIdlesWhileAWriteWaits(long roundTripMillis, long costMicros) {
+        roundTrip = roundTripMillis * MILLI;
+        long cost = costMicros * 1000;
+        submit((int) (5 * SECOND / cost), cost, 60 * SECOND);
+        run(roundTrip);
+        idleWhileWaiting = 0;
+        run(SECOND / 10);
+        assertThat(idleWhileWaiting).as("while the cost is unknown").isLessThanOrEqualTo(roundTrip);
+        idleWhileWaiting = 0;
+
+        run(3 * SECOND);
+
+        assertThat(waiting).isPositive();
+        assertThat(idleWhileWaiting).isZero();
+        assertThat(backlog()).isLessThanOrEqualTo(WriteWindow.SLICE_NANOS + roundTrip + 2 * cost);
     }
 
     @Test
-    void windowGrowsOnASlowLink() {
-        submit(PUT, 10_000);
-        for (int i = 0; i < 3; i++) {
-            applyAll(400 * MILLI, 30_000);
-        }
+    void windowCoversASlowLink() {
+        roundTrip = 200 * MILLI;
+        submit(100_000, 100_000, 60 * SECOND);
+        run(2 * SECOND);
+        idleWhileWaiting = 0;
 
-        assertThat(inFlight).hasSizeGreaterThan(1000);
+        run(4 * SECOND);
+
+        assertThat(waiting).isPositive();
+        assertThat(idleWhileWaiting).isLessThan(4 * SECOND / 10);
     }
 
     @Test
-    void smallWriteOvertakesCostlyOnes() {
-        submit(DELETE, 100);
-        assertThat(inFlight).hasSize(4);
+    void writeAfterALongApplyIsProposedAtOnce() {
+        submit(1, 2 * SECOND, 60 * SECOND);
+        run(3 * SECOND);
 
-        submit(PUT, 1);
-        assertThat(inFlight).hasSize(5);
+        submit(1, STEP, SECOND);
+
+        assertThat(log).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"400, 1000", "4000, 5000"})
+    void stallDropsNoWrite(long stallMillis, long timeoutMillis) {
+        stalledUntil = stallMillis * MILLI;
+        submit(2000, STEP, timeoutMillis * MILLI);
+
+        run(timeoutMillis * MILLI);
+
+        assertThat(inTime).isEqualTo(2000);
     }
 
     @Test
-    void costlyClientYieldsTheApplyThreadOnlyToOtherWriters() {
-        submit(DELETE, 100);
-        applyAll(0, 300 * MILLI);
-        assertThat(inFlight).hasSize(1);
+    void backlogShrinksAgainAfterAStall() {
+        stalledUntil = 200 * MILLI;
+        submit(20_000, MILLI, 60 * SECOND);
 
-        commands++;
-        applyAll(0, 300 * MILLI);
-        now += 299 * MILLI;
-        timer.remove().run();
-        assertThat(inFlight).isEmpty();
+        run(5 * SECOND);
 
-        now += MILLI;
-        timer.remove().run();
-        assertThat(inFlight).hasSize(1);
+        assertThat(backlog()).isLessThan(2 * WriteWindow.SLICE_NANOS);
     }
 
     @Test
-    void rangesThatProveCheapAreBatched() {
-        submit(DELETE, 2000);
-        for (int i = 0; i < 3; i++) {
-            applyAll(0, 20_000);
-        }
+    void lostWritesDoNotHoldTheWindow() {
+        submit(100, STEP, 60 * SECOND);
+        int lost = log.size();
+        log.clear();
 
-        assertThat(inFlight).hasSizeGreaterThan(100);
+        run(SECOND);
+
+        assertThat(inTime).isEqualTo(100 - lost);
     }
 
     @Test
     void expiredWritesAreDroppedWithoutBeingProposed() {
-        deadline = MILLI;
-        submit(DELETE, 10);
-        now = deadline;
-        timer.remove().run();
-        assertThat(dropped).isEqualTo(6);
+        submit(10, SECOND, 100 * MILLI);
+        run(90 * MILLI);
+        assertThat(dropped).isZero();
 
-        applyAll(0, 1);
-        assertThat(inFlight).isEmpty();
+        run(10 * SECOND);
+
+        assertThat(dropped).isPositive().isEqualTo(10 - late);
+        assertThat(dropped).isGreaterThan(3);
         assertThat(timer).isEmpty();
     }
 
     @Test
-    void writesLostWithALeaderReleaseTheWindowOnce() {
-        submit(DELETE, 100);
-        List<WriteWindow.Write> lost = List.copyOf(inFlight);
-        inFlight.clear();
-        epoch++;
-        timer.remove().run();
-        assertThat(inFlight).hasSize(4);
+    void lastingOverloadWastesNoWorkOnWritesThatWouldExpire() {
+        for (int millis = 0; millis < 6000; millis++) {
+            if (millis == 3000) {
+                inTime = 0;
+                late = 0;
+            }
+            submit(2, MILLI, SECOND / 2);
+            run(MILLI);
+        }
 
-        lost.forEach(write -> window.completed(write, -1));
-        assertThat(inFlight).hasSize(4);
+        assertThat(late).isZero();
+        assertThat(inTime).isEqualTo(3000);
     }
 
     @Test
-    void firstBurstSharesOneSlowFsync() {
-        fsyncNanos = 400 * MILLI;
-        submit(PUT, 5000);
+    void largeAndRangeWritesQueueApartFromSmallOnes() {
+        DeleteRangeRequest range = DeleteRangeRequest.newBuilder()
+                .setRangeEnd(ByteString.copyFromUtf8("z"))
+                .build();
 
-        assertThat(inFlight).hasSize(5000);
+        assertThat(WriteCost.of(put(2000))).isEqualTo(WriteCost.SMALL);
+        assertThat(WriteCost.of(put(100_000))).isEqualTo(WriteCost.COSTLY);
+        assertThat(WriteCost.of(new Command.DeleteRange(range))).isEqualTo(WriteCost.COSTLY);
+    }
+
+    private static Command put(int bytes) {
+        return new Command.Put(PutRequest.newBuilder()
+                .setValue(ByteString.copyFrom(new byte[bytes]))
+                .build());
     }
 }

@@ -177,7 +177,7 @@ public final class KvService {
     }
 
     private void proposeNow(Command command, double deletion, Replying replying) {
-        writes.schedule(replying.answer.call(), command, replying, listener -> {
+        writes.schedule(replying.answer.call(), replying.answer.deadline(), command, replying, listener -> {
             replying.answer.timer().proposed(System.nanoTime());
             if (deletion > SMALL_DELETION) {
                 proposer.submitAlone(command, listener);

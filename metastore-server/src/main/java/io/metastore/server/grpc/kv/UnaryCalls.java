@@ -3,6 +3,8 @@ package io.metastore.server.grpc.kv;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -74,6 +76,7 @@ public final class UnaryCalls {
         private final CallTimes timer;
         private final @Nullable CallRecord record;
         private final long start;
+        private final @Nullable Deadline deadline = Context.current().getDeadline();
         private volatile boolean closed;
         // Bytes taken from the budget; negative once the call has ended.
         private long held;
@@ -107,6 +110,11 @@ public final class UnaryCalls {
 
         ServerCall<?, ?> call() {
             return call;
+        }
+
+        @Nullable
+        Deadline deadline() {
+            return deadline;
         }
 
         /** The unit of fairness: the connection, which for a gateway call is named by a header. */

@@ -18,23 +18,11 @@ public final class WorkClocks {
         /** Twice the total. While the clock runs, the start time is subtracted and the lowest bit is set. */
         private final AtomicLong state = new AtomicLong();
 
-        private long startNanos;
-        private volatile long usualNanos;
-
-        /** Follows a shorter task at once, and a longer one gradually. */
-        public long usualNanos() {
-            return usualNanos;
-        }
-
         public void start(long now) {
-            startNanos = now;
             state.set(((nanos(now) - (now - origin)) << 1) | 1);
         }
 
         public void stop(long now) {
-            long took = now - startNanos;
-            long before = usualNanos;
-            usualNanos = Math.min(took, before + took / 8);
             state.set(nanos(now) << 1);
         }
 

@@ -100,6 +100,7 @@ public final class RaftNode implements AutoCloseable {
     private final AutoCloseable listening;
     private final PatchedNode node;
     private final ElectionTiming elections;
+    private final FastFailover failover;
     private final Reconfiguration reconfiguration;
     private final ReadBarrier reads;
     private final SnapshotTaker snapshotTaker;
@@ -245,10 +246,11 @@ public final class RaftNode implements AutoCloseable {
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
         snapshotRefresh = new SnapshotRefresh(this::isSnapshotOutdated, snapshots::request, System::nanoTime);
+        failover = new FastFailover(node, threads.node(), config.heartbeatInterval());
         peerRequests = new PeerRequests(
                 node,
                 config.transport().hasOwnThreads(),
-                new FastFailover(node, threads.node(), config.heartbeatInterval()),
+                failover,
                 reads::forgetConfirmation,
                 threads.names(),
                 snapshotLimiter,
@@ -313,6 +315,13 @@ public final class RaftNode implements AutoCloseable {
                 node, nodeStatus, segments, diskTimeoutNanos, reconfiguration::handOver, threads::onOwnThread));
         everyElectionTimeout(
                 new MissingReplicatorWatchdog(node, progress, reconfiguration::handOver, threads::onSnapshotThread));
+        var unused = threads.node()
+                .scheduleWithFixedDelay(
+                        elections::repeatVoteRequests,
+                        config.electionTimeout().toNanos(),
+                        config.electionTimeout().toNanos(),
+                        TimeUnit.NANOSECONDS);
+        failover.start();
         fatal.started();
     }
 

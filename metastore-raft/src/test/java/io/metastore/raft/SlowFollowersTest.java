@@ -9,7 +9,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.raft.internal.runtime.PeerIds;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -70,6 +72,23 @@ class SlowFollowersTest {
                     call.passOn();
                 } else if (call.from() == 1) {
                     CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(call::passOn);
+                }
+            });
+
+            assertThat(group.startAll().awaitLeader()).isEqualTo(1);
+        }
+    }
+
+    /** Only a repetition within the same term arrives, so that a new campaign cannot succeed in its place. */
+    @Test
+    void candidateRepeatsALostVoteRequest(@TempDir Path dir) throws Exception {
+        Set<ByteString> seen = ConcurrentHashMap.newKeySet();
+        try (LocalGroup group = new LocalGroup(dir, 2)) {
+            group.electionTimeout = Duration.ofMillis(200);
+            group.transport = new Wiretap(group.network, call -> {
+                if (!call.method().equals("RequestVote")
+                        || (call.from() == 1 && (isPreVote(call.body()) || !seen.add(call.body())))) {
+                    call.passOn();
                 }
             });
 

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import org.slf4j.Logger;
@@ -17,6 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts a pre-vote without waiting for the election timeout when the transport reports that the leader has exited.
  * The report only expires this member's own timer, so an election still needs a quorum that has lost the leader.
+ * It also starts one when the leader has been silent for one to two election timeouts, as etcd does. jraft's timer only
+ * samples the silence at such intervals, and so takes up to three.
  * Voters take turns in the order of their IDs, which avoids split votes. Thread-safe.
  */
 public final class FastFailover {
@@ -46,6 +49,33 @@ public final class FastFailover {
         schedule(() -> suspect(member), 0);
     }
 
+    /** Starts watching the leader's silence, once the node is initialized. */
+    public void start() {
+        schedule(() -> checkSilence(randomTimeoutMillis()), 0);
+    }
+
+    private long randomTimeoutMillis() {
+        long timeout = node.getOptions().getElectionTimeoutMs();
+        return timeout + ThreadLocalRandom.current().nextLong(timeout);
+    }
+
+    private void checkSilence(long timeoutMillis) {
+        long leftMillis = node.internals().lastLeaderContact() + timeoutMillis - Utils.monotonicMs();
+        if (leftMillis > 0) {
+            schedule(() -> checkSilence(timeoutMillis), TimeUnit.MILLISECONDS.toNanos(leftMillis));
+            return;
+        }
+        // A leader's own contact time is always old.
+        if (node.getNodeState() == State.STATE_FOLLOWER) {
+            long leader = PeerIds.memberId(node.getLeaderId());
+            if (leader != 0) {
+                startTurns(leader, "is silent");
+            }
+        }
+        long next = randomTimeoutMillis();
+        schedule(() -> checkSilence(next), TimeUnit.MILLISECONDS.toNanos(next));
+    }
+
     /** Gives the candidate time to request votes before this member competes with it. */
     public void preVoteGranted() {
         yieldUntilNanos = System.nanoTime() + 2 * turnNanos;
@@ -59,14 +89,14 @@ public final class FastFailover {
                 node.internals()
                         .setLastLeaderContact(
                                 Utils.monotonicMs() - node.getOptions().getElectionTimeoutMs());
-                startTurns(member);
+                startTurns(member, "refuses connections");
             }
         } finally {
             lock.unlock();
         }
     }
 
-    private void startTurns(long leader) {
+    private void startTurns(long leader, String symptom) {
         List<Long> voters =
                 new ArrayList<>(PeerIds.members(node.getCurrentConf()).voters());
         voters.remove(Long.valueOf(leader));
@@ -74,7 +104,7 @@ public final class FastFailover {
         int rank = voters.indexOf(PeerIds.memberId(node.getServerId()));
         if (rank >= 0 && !campaigning) {
             campaigning = true;
-            log.info("the leader refuses connections, starting a pre-vote leader={}", Long.toHexString(leader));
+            log.info("the leader {}, starting a pre-vote leader={}", symptom, Long.toHexString(leader));
             schedule(
                     () -> takeTurn(TURNS, voters.size() * turnNanos),
                     turnNanos / FIRST_DELAY_DIVISOR + rank * turnNanos);

@@ -111,6 +111,10 @@ final class NodeInternals {
         return (ReplicatorOptions) get(replicatorOptions, replicators());
     }
 
+    long lastLeaderContact() {
+        return (long) get(leaderTimestamp, node);
+    }
+
     void setLastLeaderContact(long monotonicMillis) {
         set(leaderTimestamp, node, monotonicMillis);
     }

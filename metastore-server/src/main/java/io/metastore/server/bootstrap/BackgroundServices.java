@@ -78,13 +78,13 @@ record BackgroundServices(
                         () -> state.standby().getActive(),
                         state::appliedIndex,
                         threads.pool("lease-backlog", 1, BACKLOG_QUEUE)),
-                proposer::submit,
+                proposer::submitOnce,
                 threads.replies(),
                 System::nanoTime,
                 new LeaseKeeper.Settings(config.electionTimeout(), config.leaseCheckpoints())));
         replica.applier().onLeadership(leadership -> keeper.leadershipChanged());
         keeper.start(threads.factory("lease"));
-        LeaderLeases leases = new LeaderLeases(keeper, raft, peers, config.requestTimeout(), threads.timer());
+        LeaderLeases leases = new LeaderLeases(keeper, raft, replica.leader(), config.requestTimeout());
         return new BackgroundServices(
                 startMembership(config, threads, replica),
                 new LeadershipTransfer(raft, peers, replica.memberId(), threads.timer(), config.electionTimeout()),
@@ -104,6 +104,7 @@ record BackgroundServices(
                 state.members(),
                 raft,
                 replica.peers(),
+                replica.leader(),
                 proposer::submit,
                 threads.timer(),
                 new Membership.Settings(

@@ -31,6 +31,7 @@ import io.metastore.server.metrics.Scrapes;
 import io.metastore.server.metrics.binder.MemberMetrics;
 import io.metastore.server.metrics.binder.MemoryMetrics;
 import io.metastore.server.metrics.slowlog.SlowCalls;
+import io.metastore.server.replication.LeaderOutlook;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.standby.SeedGuard;
@@ -159,9 +160,9 @@ final class ClientServerFactory {
         ResponseHeaders headers = new ResponseHeaders(
                 clusterId, replica.memberId(), () -> raft.leadership().term());
         BooleanSupplier learner = isLearner();
-        BooleanSupplier leaderKnown =
-                () -> raft.leadership().hasLeader() || raft.latestLeadership().hasLeader();
-        LeaderMonitor leader = LeaderMonitor.start(leaderKnown, threads.timer(), config.electionTimeout());
+        LeaderOutlook outlook = LeaderOutlook.of(replica, config.electionTimeout());
+        LeaderMonitor leader =
+                LeaderMonitor.start(outlook::hasOrAwaitsLeader, threads.timer(), config.electionTimeout());
         WatchService watches = startWatches(hub, headers, learner, leader);
         Traffic traffic = startTrafficSampling();
         String inProcessName = "metastore-" + UUID.randomUUID();
@@ -183,7 +184,8 @@ final class ClientServerFactory {
                                 lanes.longReads().newClient(),
                                 urgentReaders,
                                 threads.admin(),
-                                defrag),
+                                defrag,
+                                threads.timer()),
                         headers,
                         background.space(),
                         background.leases(),

@@ -37,6 +37,7 @@ import io.metastore.server.metrics.binder.RaftMetrics;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Applier;
+import io.metastore.server.replication.LeaderCalls;
 import io.metastore.server.replication.LogReader;
 import io.metastore.server.replication.OwnProposals;
 import io.metastore.server.replication.ProposalGate;
@@ -312,7 +313,9 @@ final class MemberStarter {
 
         Proposer proposer = startProposer(
                 memberId, raft, peers.network(), own, applier, instrumentation.requests(), new ProposalGate(state));
-        Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer);
+        LeaderCalls leader = new LeaderCalls(raft::latestLeadership, peers.network(), threads.timer());
+        applier.onLeadership(leader::leadershipChanged);
+        Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer, leader);
         startRemovalMonitor(replica);
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(

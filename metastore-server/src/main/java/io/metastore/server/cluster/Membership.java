@@ -4,12 +4,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.peer.MemberQuery;
-import io.metastore.raft.Leadership;
-import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.config.value.HostPort;
-import io.metastore.server.peer.PeerException;
 import io.metastore.server.peer.PeerNetwork;
+import io.metastore.server.replication.LeaderCalls;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
@@ -48,6 +46,7 @@ public final class Membership {
     private final RaftNode raft;
     private final PeerNetwork peers;
     private final Function<Command, CompletableFuture<Outcome>> submit;
+    private final LeaderCalls.Method promotion;
     private final ReconfigChecks checks;
     private final ScheduledExecutorService timer;
     private final Settings settings;
@@ -65,6 +64,7 @@ public final class Membership {
             MemberStore members,
             RaftNode raft,
             PeerNetwork peers,
+            LeaderCalls leader,
             Function<Command, CompletableFuture<Outcome>> submit,
             ScheduledExecutorService timer,
             Settings settings) {
@@ -75,7 +75,7 @@ public final class Membership {
         this.checks = new ReconfigChecks(members, peers, settings.self());
         this.timer = timer;
         this.settings = settings;
-        peers.handle(PROMOTE, this::promoteFor);
+        this.promotion = leader.register(PROMOTE, this::promoteFor);
     }
 
     /** Throws if the URLs are not valid peer URLs. */
@@ -130,30 +130,31 @@ public final class Membership {
         return committed(new Command.UpdateMember(id, peerUrls));
     }
 
-    /** Waits for a leader, as other changes do. */
     public CompletableFuture<Void> promote(long id) {
-        return until(() -> raft.leadership().hasLeader()).thenCompose(waited -> promoteByLeader(id));
+        boolean wasLearner = members.find(id).map(Member::learner).orElse(false);
+        long term = raft.leadership().term();
+        return promotion
+                .call(MemberQuery.newBuilder().setId(id).build().toByteArray(), settings.timeout())
+                .handle((response, failure) -> {
+                    if (failure == null) {
+                        return caughtUp();
+                    }
+                    // A previous leader may have committed this very request.
+                    boolean repeated = wasLearner
+                            && raft.latestLeadership().term() != term
+                            && causeOf(failure) instanceof EtcdException known
+                            && known.error() == EtcdError.MEMBER_NOT_LEARNER;
+                    return repeated
+                            ? caughtUp().thenCompose(done -> until(() -> raft.isCommittedVoter(id)))
+                            : CompletableFuture.<Void>failedFuture(failure);
+                })
+                .thenCompose(Function.identity());
     }
 
-    private CompletableFuture<Void> promoteByLeader(long id) {
-        Leadership leadership = raft.leadership();
-        if (leadership.self()) {
-            return promoteAsLeader(id);
-        }
-        if (!leadership.hasLeader()) {
-            return refused(EtcdError.NO_LEADER);
-        }
-        byte[] query = MemberQuery.newBuilder().setId(id).build().toByteArray();
-        CompletableFuture<Void> promoted = new CompletableFuture<>();
-        var unused = peers.call(leadership.leaderMemberId(), PROMOTE, query, settings.timeout())
-                .whenComplete((response, failure) -> {
-                    if (failure == null) {
-                        raft.reads().pass(() -> promoted.complete(null), promoted::completeExceptionally);
-                    } else {
-                        promoted.completeExceptionally(errorOf(failure).exception());
-                    }
-                });
-        return promoted;
+    private CompletableFuture<Void> caughtUp() {
+        CompletableFuture<Void> applied = new CompletableFuture<>();
+        raft.reads().pass(() -> applied.complete(null), applied::completeExceptionally);
+        return applied;
     }
 
     private CompletableFuture<Void> promoteAsLeader(long id) {
@@ -200,37 +201,19 @@ public final class Membership {
                 && last.getAsLong() >= READY * raft.lastLogIndex();
     }
 
-    private void promoteFor(long from, byte[] body, PeerTransport.Reply reply) {
-        long id;
-        try {
-            id = MemberQuery.parseFrom(body).getId();
-        } catch (InvalidProtocolBufferException malformed) {
-            reply.failed(malformed);
-            return;
-        }
+    private CompletableFuture<byte[]> promoteFor(byte[] query) {
         if (!raft.leadership().self()) {
-            reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.NO_LEADER.name()));
-            return;
+            return refused(EtcdError.NO_LEADER);
         }
-        var unused = promoteAsLeader(id).whenComplete((done, failure) -> {
-            if (failure == null) {
-                reply.answered(new byte[0]);
-            } else if (causeOf(failure) instanceof EtcdException known) {
-                reply.failed(new PeerException(
-                        PeerException.Kind.ETCD_ERROR, known.error().name()));
-            } else {
-                reply.failed(new IllegalStateException(failure));
-            }
-        });
+        try {
+            return promoteAsLeader(MemberQuery.parseFrom(query).getId()).thenApply(done -> new byte[0]);
+        } catch (InvalidProtocolBufferException malformed) {
+            return CompletableFuture.failedFuture(malformed);
+        }
     }
 
     private static @Nullable Throwable causeOf(Throwable failure) {
         return failure instanceof CompletionException wrapped ? wrapped.getCause() : failure;
-    }
-
-    private static EtcdError errorOf(Throwable failure) {
-        EtcdError known = failure instanceof PeerException peer ? peer.etcdError() : null;
-        return known == null ? EtcdError.TIMEOUT : known;
     }
 
     private CompletableFuture<Void> committed(Command command) {

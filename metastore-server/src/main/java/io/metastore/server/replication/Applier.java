@@ -161,6 +161,7 @@ public final class Applier implements ReplicatedStateMachine {
         commit(last);
         slow.written(since, batch.size());
         respond(responses, forwarded);
+        own.applied(last.term());
         if (!respondedOn.isEmpty()) {
             awaitDelivery();
         }
@@ -280,6 +281,7 @@ public final class Applier implements ReplicatedStateMachine {
             entryListener.applied(index, term, ByteBuffer.allocate(0));
         }
         state.commit(index, term);
+        own.applied(term);
     }
 
     @Override
@@ -317,6 +319,7 @@ public final class Applier implements ReplicatedStateMachine {
         loading = true;
         try {
             state.loadFrom(stateIn(directory));
+            own.snapshotLoaded(term);
             if (entryListener != null) {
                 entryListener.stateReplaced();
             }

@@ -139,6 +139,11 @@ public final class ClientWrites implements WriteWindow.Pipeline {
         }
 
         @Override
+        public boolean isWaiting() {
+            return !call.isCancelled();
+        }
+
+        @Override
         public void executed(long nanos) {
             executionNanos = nanos;
         }

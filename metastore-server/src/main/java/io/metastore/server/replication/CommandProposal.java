@@ -14,7 +14,8 @@ import java.util.function.BiConsumer;
 /**
  * The commands of one Raft entry, with the listener that waits for each.
  *
- * <p>Settled once: by the apply thread with outcomes, by Raft with a failure, or by a timeout.
+ * <p>Settled once: by the apply thread with outcomes, by Raft with a failure, by a timeout, or by a new
+ * proposal that takes over its listeners.
  */
 final class CommandProposal implements Proposal {
     private final ByteBuffer data;
@@ -27,6 +28,8 @@ final class CommandProposal implements Proposal {
     private final LongAdder failures;
     private final RequestMetrics metrics;
     private final AtomicBoolean settled = new AtomicBoolean();
+    private volatile long term = ANY_TERM;
+    private volatile boolean taken;
 
     /**
      * @param onFailure called when Raft cannot confirm that the proposal was applied
@@ -59,12 +62,26 @@ final class CommandProposal implements Proposal {
         return data;
     }
 
+    @Override
+    public long expectedTerm() {
+        return term;
+    }
+
+    /** Sets the only term in which this member may append it. */
+    void bindTo(long leaderTerm) {
+        term = leaderTerm;
+    }
+
     long sequence() {
         return sequence;
     }
 
     List<Command> commands() {
         return commands;
+    }
+
+    List<OutcomeListener> listeners() {
+        return listeners;
     }
 
     LoopContext origin() {
@@ -83,9 +100,23 @@ final class CommandProposal implements Proposal {
         return settled.get();
     }
 
+    /** Returns whether this call settled the proposal. The caller is then responsible for its listeners. */
+    boolean settle() {
+        return settled.compareAndSet(false, true);
+    }
+
+    /** Records that the apply thread has found its entry by sequence number. */
+    void taken() {
+        taken = true;
+    }
+
+    boolean isTaken() {
+        return taken;
+    }
+
     /** Called on the submitter's thread. */
     void deliver(List<Outcome> outcomes) {
-        if (settled.compareAndSet(false, true)) {
+        if (settle()) {
             metrics.answered(commands, System.nanoTime() - startNanos);
             for (int i = 0; i < listeners.size(); i++) {
                 listeners.get(i).applied(outcomes.get(i));
@@ -107,7 +138,7 @@ final class CommandProposal implements Proposal {
 
     /** Called on the submitter's thread. */
     void fail(Throwable cause) {
-        if (settled.compareAndSet(false, true)) {
+        if (settle()) {
             failures.add(listeners.size());
             metrics.failed(commands, System.nanoTime() - startNanos);
             for (OutcomeListener listener : listeners) {

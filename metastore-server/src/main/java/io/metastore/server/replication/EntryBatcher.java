@@ -16,7 +16,7 @@ final class EntryBatcher {
     static final int MAX_BYTES = 512 << 10;
     /** Lets the first commands of a long iteration reach the disk while later ones are still being read. */
     static final int MAX_COMMANDS = 64;
-    /** Commands in flight may never complete, for example after a leader change. */
+    /** Commands in flight may take seconds, for example during a leader change. */
     static final Duration MAX_DELAY = Duration.ofMillis(10);
 
     /** A batch waits while more than this many commands are in flight for each of its own. */
@@ -125,6 +125,11 @@ final class EntryBatcher {
         @Override
         public void executed(long nanos) {
             delegate.executed(nanos);
+        }
+
+        @Override
+        public boolean isWaiting() {
+            return delegate.isWaiting();
         }
 
         private void completed() {

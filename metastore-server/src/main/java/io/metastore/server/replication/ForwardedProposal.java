@@ -18,10 +18,13 @@ final class ForwardedProposal implements Proposal {
     private final ByteBuffer data;
     private final List<Command> commands;
     private final long term;
+    private final boolean forwarded;
     private final PeerTransport.Reply reply;
 
-    /** @param term the only term in which it may be appended, or {@link #ANY_TERM} if forwarded */
-    ForwardedProposal(ByteBuffer data, List<Command> commands, long term, PeerTransport.Reply reply) {
+    /** @param term the only term in which it may be appended, or {@link #ANY_TERM} */
+    ForwardedProposal(
+            ByteBuffer data, List<Command> commands, long term, boolean forwarded, PeerTransport.Reply reply) {
+        this.forwarded = forwarded;
         this.data = data;
         this.commands = commands;
         this.term = term;
@@ -44,7 +47,7 @@ final class ForwardedProposal implements Proposal {
 
     @Override
     public boolean isForwarded() {
-        return term == ANY_TERM;
+        return forwarded;
     }
 
     void applied() {

@@ -2,6 +2,7 @@ package io.metastore.server.replication;
 
 import io.metastore.storage.state.Outcome;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Receives a command's outcome. One of the first two methods is called, once, on the {@link LoopContext} of the submitter. */
 public interface OutcomeListener {
@@ -14,8 +15,23 @@ public interface OutcomeListener {
     /** Reports the execution time of the command, on the apply thread and before {@link #applied}. */
     default void executed(long nanos) {}
 
+    /** Whether the caller still waits. If not, a command that a leader change has lost is not proposed again. */
+    default boolean isWaiting() {
+        return true;
+    }
+
     static OutcomeListener completing(CompletableFuture<Outcome> future) {
+        return completing(future, () -> true);
+    }
+
+    /** Completes the future, and takes {@link #isWaiting} from {@code waiting}. */
+    static OutcomeListener completing(CompletableFuture<Outcome> future, BooleanSupplier waiting) {
         return new OutcomeListener() {
+            @Override
+            public boolean isWaiting() {
+                return waiting.getAsBoolean();
+            }
+
             @Override
             public void applied(Outcome outcome) {
                 future.complete(outcome);

@@ -22,6 +22,11 @@ public final class ProposalGate {
         this.state = state;
     }
 
+    /** Whether every member accepts a forwarded proposal that is bound to a term. */
+    boolean allowsTermBoundProposals() {
+        return ClusterLevel.of(state) >= FeatureLevel.TERM_BOUND_PROPOSALS;
+    }
+
     /** Returns the status that rejects a command of this encoded size, or null. */
     @Nullable
     Status refusal(Command command, int bytes) {

@@ -17,10 +17,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles forwarded proposals on the leader. Parses each entry first, because a malformed one would stop every member.
  */
-public final class ProposalService implements PeerNetwork.Handler {
+public final class ProposalService {
     private static final Logger LOG = LoggerFactory.getLogger(ProposalService.class);
 
-    static final String METHOD = "Propose";
+    /** The request is the entry, which the leader may append in any term. */
+    static final String IN_ANY_TERM = "Propose";
+
+    /** The request is the entry, followed by the only term in which it may be appended, as eight big-endian bytes. */
+    static final String IN_TERM = "ProposeInTerm";
 
     private final RaftNode raft;
     private final int maxEntryBytes;
@@ -41,7 +45,19 @@ public final class ProposalService implements PeerNetwork.Handler {
      * @param maxRequestBytes the size limit of client requests
      */
     public static void register(RaftNode raft, PeerNetwork peers, int maxRequestBytes, ProposalGate gate) {
-        peers.handle(METHOD, new ProposalService(raft, Proposer.maxEntryBytes(maxRequestBytes), gate));
+        ProposalService service = new ProposalService(raft, Proposer.maxEntryBytes(maxRequestBytes), gate);
+        peers.handle(
+                IN_ANY_TERM,
+                (from, body, reply) -> service.handle(from, ByteBuffer.wrap(body), Proposal.ANY_TERM, reply));
+        peers.handle(IN_TERM, service::handleInTerm);
+    }
+
+    /** Builds the request of {@link #IN_TERM}. */
+    static byte[] inTerm(ByteBuffer entry, long term) {
+        return ByteBuffer.allocate(entry.remaining() + Long.BYTES)
+                .put(entry.duplicate())
+                .putLong(term)
+                .array();
     }
 
     /**
@@ -49,26 +65,37 @@ public final class ProposalService implements PeerNetwork.Handler {
      * retry on the next leader instead of timing out.
      */
     public static void refuseMeanwhile(PeerNetwork peers) {
-        peers.handle(METHOD, (from, body, reply) -> refuse(reply));
+        peers.handle(IN_ANY_TERM, (from, body, reply) -> refuse(reply));
+        peers.handle(IN_TERM, (from, body, reply) -> refuse(reply));
     }
 
     private static void refuse(PeerTransport.Reply reply) {
         reply.failed(new PeerException(PeerException.Kind.NOT_LEADER, "this member is not the leader"));
     }
 
-    @Override
-    public void handle(long from, byte[] body, PeerTransport.Reply reply) {
+    private void handleInTerm(long from, byte[] body, PeerTransport.Reply reply) {
+        int entryBytes = body.length - Long.BYTES;
+        long term = entryBytes < 0 ? 0 : ByteBuffer.wrap(body).getLong(entryBytes);
+        if (term <= 0) {
+            reject(from, "the request has no term", reply);
+        } else {
+            handle(from, ByteBuffer.wrap(body, 0, entryBytes).slice(), term, reply);
+        }
+    }
+
+    /** Raft compares the term, under the lock that it holds for the append. */
+    private void handle(long from, ByteBuffer data, long term, PeerTransport.Reply reply) {
         if (!raft.leadership().self()) {
             refuse(reply);
             return;
         }
-        if (body.length > maxEntryBytes) {
+        if (data.remaining() > maxEntryBytes) {
             reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.REQUEST_TOO_LARGE.name()));
             return;
         }
         EntryCommands entry;
         try {
-            entry = CommandCodec.decode(ByteBuffer.wrap(body));
+            entry = CommandCodec.decode(data.duplicate());
         } catch (UnreadableEntryException unreadable) {
             reject(from, String.valueOf(unreadable.getMessage()), reply);
             return;
@@ -89,7 +116,7 @@ public final class ProposalService implements PeerNetwork.Handler {
             reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.NOT_CAPABLE.name()));
             return;
         }
-        raft.propose(new ForwardedProposal(ByteBuffer.wrap(body), entry.commands(), Proposal.ANY_TERM, reply));
+        raft.propose(new ForwardedProposal(data, entry.commands(), term, true, reply));
     }
 
     /** Fails the write without effect. Unlike BUSY, the follower does not retry this. */

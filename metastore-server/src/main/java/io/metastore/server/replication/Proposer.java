@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.PeerTransport;
+import io.metastore.raft.Proposal;
 import io.metastore.raft.RaftException;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.metrics.RequestMetrics;
@@ -15,6 +16,7 @@ import io.metastore.storage.state.Outcome;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes commands to Raft, each at most once. A follower forwards the entry to the leader and learns the outcome when
- * it applies the entry itself. Commands that are known not to have been proposed, because there was no leader or the
- * recipient had stepped down, wait for a leader.
+ * Proposes commands to Raft, so that each is applied at most once. A follower forwards the entry to the leader and learns
+ * the outcome when it applies the entry itself. A command is proposed again only if it cannot commit otherwise: the
+ * recipient refused it, or {@link OwnProposals} found that its term ended without it.
  *
  * <p>Each event loop has an {@link EntryBatcher}. Callers without an event loop propose at once.
  */
@@ -90,6 +92,7 @@ public final class Proposer implements AutoCloseable {
         this.shared = shared;
         this.timeoutNanos = requestTimeout.toNanos();
         this.retries = new RetryTimer(timer, RETRY_PAUSE, this::retryParked);
+        own.settleWith(new Settler());
     }
 
     /** Any thread; the listener is called on the calling event loop, or on the shared context. */
@@ -155,6 +158,16 @@ public final class Proposer implements AutoCloseable {
     }
 
     /**
+     * Like {@link #submit(Command)}, for a leader's decision that its successor must make for itself. Fails with {@code
+     * LEADER_CHANGED} if a leader change loses the entry.
+     */
+    public CompletableFuture<Outcome> submitOnce(Command command) {
+        CompletableFuture<Outcome> future = new CompletableFuture<>();
+        submit(command, OutcomeListener.completing(future, () -> false));
+        return future;
+    }
+
+    /**
      * Proposes a member's own commands in one entry, regardless of the size limit for clients. Returns the outcome of the
      * first.
      */
@@ -184,7 +197,7 @@ public final class Proposer implements AutoCloseable {
         List<Command> commands = List.of(command);
         byte[] entry = CommandCodec.encode(memberId, sequence.getAndIncrement(), commands);
         CompletableFuture<Void> applied = new CompletableFuture<>();
-        raft.propose(new ForwardedProposal(ByteBuffer.wrap(entry), commands, term, new PeerTransport.Reply() {
+        raft.propose(new ForwardedProposal(ByteBuffer.wrap(entry), commands, term, false, new PeerTransport.Reply() {
             @Override
             public void answered(byte[] emptyBody) {
                 applied.complete(null);
@@ -205,16 +218,22 @@ public final class Proposer implements AutoCloseable {
 
     /** Times out pending proposals, which may still take effect. Called periodically. */
     public void expire(long nowNanos) {
-        for (CommandProposal oldest = pending.peek(); oldest != null; oldest = pending.peek()) {
-            if (!oldest.isSettled()) {
-                if (nowNanos - oldest.startNanos() < timeoutNanos) {
-                    return;
+        // The queue is not ordered by age, because a command that is proposed again keeps its start time.
+        for (Iterator<CommandProposal> each = pending.iterator(); each.hasNext(); ) {
+            CommandProposal proposal = each.next();
+            if (!proposal.isSettled()) {
+                if (nowNanos - proposal.startNanos() < timeoutNanos) {
+                    continue;
                 }
-                oldest.failOnOrigin(timeouts.of(oldest.startNanos()).exception());
+                timeOut(proposal);
             }
-            own.remove(oldest);
-            pending.remove(oldest);
+            own.remove(proposal);
+            each.remove();
         }
+    }
+
+    private void timeOut(CommandProposal proposal) {
+        refuse(proposal, timeouts.of(proposal.startNanos()));
     }
 
     /** Counts the requests whose entries are not applied yet, by scanning all entries in flight. */
@@ -282,6 +301,16 @@ public final class Proposer implements AutoCloseable {
     }
 
     private void propose(List<Command> commands, List<OutcomeListener> listeners, LoopContext origin, long startNanos) {
+        propose(commands, listeners, origin, startNanos, false);
+    }
+
+    /** @param admitted whether a lost proposal held the capacity for these commands */
+    private void propose(
+            List<Command> commands,
+            List<OutcomeListener> listeners,
+            LoopContext origin,
+            long startNanos,
+            boolean admitted) {
         long first = sequence.getAndAdd(Math.max(1, commands.size()));
         ByteBuffer entry = ByteBuffer.wrap(CommandCodec.encode(memberId, first, commands));
         CommandProposal proposal = new CommandProposal(
@@ -290,10 +319,12 @@ public final class Proposer implements AutoCloseable {
         pending.add(proposal);
         if (closed) {
             proposal.failOnOrigin(EtcdError.STOPPED.exception());
+        } else if (admitted) {
+            own.add(proposal);
+            route(proposal);
         } else if (raft.isSoleVoter() && raft.leadership().self()) {
             raft.propose(proposal);
-        } else if (own.hasCapacityFor(proposal)) {
-            own.add(proposal);
+        } else if (own.tryAdd(proposal)) {
             route(proposal);
         } else {
             refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
@@ -302,28 +333,34 @@ public final class Proposer implements AutoCloseable {
 
     private void route(CommandProposal proposal) {
         Leadership leadership = raft.leadership();
-        if (leadership.self()) {
-            raft.propose(proposal);
-        } else if (leadership.hasLeader()) {
-            forward(proposal, leadership.leaderMemberId());
-        } else {
+        long term = leadership.self() || gate.allowsTermBoundProposals() ? leadership.term() : Proposal.ANY_TERM;
+        if (!leadership.hasLeader() || !own.send(proposal, term)) {
             park(proposal);
+        } else if (leadership.self()) {
+            proposal.bindTo(term);
+            raft.propose(proposal);
+        } else {
+            forward(proposal, leadership.leaderMemberId(), term);
         }
     }
 
-    private void forward(CommandProposal proposal, long leader) {
-        var unused = peers.callWithEntries(
-                        leader, ProposalService.METHOD, proposal.data().array(), Duration.ofNanos(timeoutNanos))
-                .whenComplete((applied, failure) -> {
-                    if (failure instanceof PeerException known) {
-                        notProposed(proposal, known);
-                    }
-                });
+    private void forward(CommandProposal proposal, long leader, long term) {
+        Duration timeout = Duration.ofNanos(timeoutNanos);
+        CompletableFuture<byte[]> response = term == Proposal.ANY_TERM
+                ? peers.callWithEntries(
+                        leader, ProposalService.IN_ANY_TERM, proposal.data().array(), timeout)
+                : peers.callWithEntries(
+                        leader, ProposalService.IN_TERM, ProposalService.inTerm(proposal.data(), term), timeout);
+        var unused = response.whenComplete((applied, failure) -> {
+            if (failure instanceof PeerException known) {
+                notProposed(proposal, known);
+            }
+        });
     }
 
     private void notProposed(CommandProposal proposal, PeerException cause) {
         switch (cause.kind()) {
-            case NOT_SENT, NOT_LEADER -> park(proposal);
+            case NOT_SENT, NOT_LEADER -> retry(proposal);
             case BUSY -> retryWhenBusy(proposal);
             case ETCD_ERROR -> refuse(proposal, Objects.requireNonNullElse(cause.etcdError(), EtcdError.TIMEOUT));
             case UNKNOWN -> LOG.debug("the outcome of a forwarded proposal is unknown", cause);
@@ -334,27 +371,28 @@ public final class Proposer implements AutoCloseable {
     private void notApplied(CommandProposal proposal, RaftException cause) {
         if (cause instanceof RaftException.Refused refused) {
             switch (refused.reason()) {
-                case NOT_LEADER -> {
-                    own.add(proposal);
-                    park(proposal);
-                }
+                case NOT_LEADER -> retry(proposal);
                 case BUSY -> retryWhenBusy(proposal);
                 case TIMEOUT -> refuse(proposal, EtcdError.TIMEOUT);
                 case STOPPED -> refuse(proposal, EtcdError.STOPPED);
             }
-        } else if (!own.contains(proposal)) {
+        } else if (!own.settles(proposal)) {
             proposal.failOnOrigin(cause);
         }
-        // Otherwise the next leader may still commit it. The proposal completes when this member applies it, or times
-        // out.
+        // Otherwise the next leader may still commit it, which this member learns by applying that leader's entries.
+    }
+
+    /** Only for a proposal that its recipient has refused. */
+    private void retry(CommandProposal proposal) {
+        own.add(proposal);
+        park(proposal);
     }
 
     /** The leader's limit covers all members' proposals, so one that this member admitted may have to wait there. */
     private void retryWhenBusy(CommandProposal proposal) {
         // Stops early, because unlike a timeout a refusal tells the client that its write had no effect.
         boolean hasTime = System.nanoTime() - proposal.startNanos() < timeoutNanos * 3 / 4;
-        if (hasTime && (own.contains(proposal) || own.hasCapacityFor(proposal))) {
-            own.add(proposal);
+        if (hasTime && own.tryAdd(proposal)) {
             park(proposal);
         } else {
             refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
@@ -373,6 +411,49 @@ public final class Proposer implements AutoCloseable {
     private void forgetSettled() {
         for (CommandProposal oldest = pending.peek(); oldest != null && oldest.isSettled(); oldest = pending.peek()) {
             pending.remove(oldest);
+        }
+    }
+
+    private final class Settler implements OwnProposals.Settler {
+        @Override
+        public void lost(List<CommandProposal> proposals) {
+            proposals.forEach(lost -> lost.origin().tell(() -> proposeAgain(lost)));
+        }
+
+        /** A new proposal takes over the listeners, so a late response to the lost one has no effect. */
+        private void proposeAgain(CommandProposal lost) {
+            List<Command> commands = new ArrayList<>();
+            List<OutcomeListener> listeners = new ArrayList<>();
+            for (int i = 0; i < lost.commands().size(); i++) {
+                Command command = lost.commands().get(i);
+                OutcomeListener listener = lost.listeners().get(i);
+                if (listener.isWaiting()) {
+                    commands.add(command);
+                    listeners.add(listener);
+                } else {
+                    failures.increment();
+                    metrics.failed(List.of(command), System.nanoTime() - lost.startNanos());
+                    listener.failed(EtcdError.LEADER_CHANGED.exception());
+                }
+            }
+            if (!commands.isEmpty()) {
+                propose(commands, listeners, lost.origin(), lost.startNanos(), true);
+            }
+        }
+
+        @Override
+        public void unknown(List<CommandProposal> proposals) {
+            proposals.forEach(Proposer.this::timeOut);
+        }
+
+        /** Entries that follow the snapshot still complete their calls while this member catches up. */
+        @Override
+        public void perhapsInSnapshot(List<CommandProposal> proposals) {
+            raft.reads()
+                    .pass(
+                            () -> unknown(
+                                    proposals.stream().filter(own::isSkipped).toList()),
+                            notCaughtUp -> {});
         }
     }
 }

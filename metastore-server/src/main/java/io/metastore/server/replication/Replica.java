@@ -13,4 +13,5 @@ public record Replica(
         Applier applier,
         PeerNetwork peers,
         RaftNode raft,
-        Proposer proposer) {}
+        Proposer proposer,
+        LeaderCalls leader) {}

@@ -21,11 +21,20 @@ public final class RetryTimer {
 
     public void arm() {
         if (armed.compareAndSet(false, true)) {
-            try {
-                var unused = timer.schedule(this::fire, delay.toNanos(), TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException closing) {
-                // The member retries nothing while it stops.
-            }
+            schedule(this::fire, delay);
+        }
+    }
+
+    /** Runs the task on the timer without the delay. */
+    void runSoon() {
+        schedule(task, Duration.ZERO);
+    }
+
+    private void schedule(Runnable step, Duration after) {
+        try {
+            var unused = timer.schedule(step, after.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException closing) {
+            // The member retries nothing while it stops.
         }
     }
 

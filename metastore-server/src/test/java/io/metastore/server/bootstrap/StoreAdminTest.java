@@ -78,7 +78,7 @@ class StoreAdminTest {
                 long before = state.dbSize();
                 diskFull = true;
 
-                var admin = new StoreAdmin(new Replica(1, state, quota, applier, null, raft, proposer));
+                var admin = new StoreAdmin(new Replica(1, state, quota, applier, null, raft, proposer, null));
                 admin.wipe(List.of(admin), 0);
 
                 assertThat(state.store().liveKeys()).isZero();

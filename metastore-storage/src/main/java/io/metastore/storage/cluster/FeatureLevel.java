@@ -11,10 +11,13 @@ public final class FeatureLevel {
     /** Members publish their levels and capacities, a data directory names its level, and backups use increment format 2. */
     public static final int PROFILES = 3;
 
+    /** A follower binds each forwarded proposal to a term. */
+    public static final int TERM_BOUND_PROPOSALS = 4;
+
     private FeatureLevel() {}
 
     /** The highest level that this release supports. */
     public static int supported() {
-        return PROFILES;
+        return TERM_BOUND_PROPOSALS;
     }
 }

@@ -375,6 +375,11 @@ public final class KvService {
         }
 
         @Override
+        public boolean isWaiting() {
+            return !answer.call().isCancelled();
+        }
+
+        @Override
         public void failed(Throwable cause) {
             copies.abort(copiedBytes);
             answer.fail(cause);

@@ -54,9 +54,9 @@ public final class LogMutations {
         Effect.count();
     }
 
-    public static void proposeAgain(RaftNode raft, byte[] entry) {
+    public static void proposeAgain(RaftNode raft, ByteBuffer entry) {
         if (raft.leadership().self() && Effect.isDue(ENTRIES_BETWEEN_REPETITIONS)) {
-            raft.propose(new Repetition(ByteBuffer.wrap(entry)));
+            raft.propose(new Repetition(entry.duplicate()));
         }
     }
 
@@ -98,7 +98,7 @@ public final class LogMutations {
         private Again() {}
 
         @Advice.OnMethodExit
-        static void exit(@Advice.FieldValue("raft") RaftNode raft, @Advice.Argument(1) byte[] body) {
+        static void exit(@Advice.FieldValue("raft") RaftNode raft, @Advice.Argument(1) ByteBuffer body) {
             proposeAgain(raft, body);
         }
     }

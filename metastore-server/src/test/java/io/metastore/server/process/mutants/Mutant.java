@@ -45,7 +45,7 @@ public enum Mutant {
             LogMutations.Replayed.class),
     PROPOSED_TWICE(
             "the leader occasionally proposes a forwarded entry twice",
-            method("io.metastore.server.replication.ProposalService", "handle", 3),
+            method("io.metastore.server.replication.ProposalService", "handle", 4),
             LogMutations.Again.class),
     REFUSED_AND_DONE(
             "an applied put occasionally returns 'too many requests'",

@@ -41,6 +41,7 @@ import io.metastore.server.grpc.kv.ReadCalls;
 import io.metastore.server.grpc.kv.RequestSampler;
 import io.metastore.server.grpc.kv.UnaryCalls;
 import io.metastore.server.grpc.lease.LeaseService;
+import io.metastore.server.grpc.lease.RenewalWindows;
 import io.metastore.server.grpc.wire.ResponseBudget;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.LeaseAuthority;
@@ -63,6 +64,7 @@ import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -88,7 +90,8 @@ public final class Services {
             Executor readers,
             Executor urgentReaders,
             Executor admin,
-            Executor defrag) {}
+            Executor defrag,
+            ScheduledExecutorService timer) {}
 
     /**
      * The components that record calls.
@@ -260,7 +263,8 @@ public final class Services {
                 LeaseService.minTtlSeconds(
                         parts.config().heartbeatInterval(), parts.config().electionTimeout()),
                 parts.random()::nextLong,
-                System::nanoTime));
+                RenewalWindows.forHeap(parts.memory().heapBytes()),
+                parts.pools().timer()));
     }
 
     private static ClusterService clusterService(Parts parts) {

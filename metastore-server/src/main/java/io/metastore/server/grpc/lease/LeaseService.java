@@ -37,6 +37,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -56,6 +58,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     /** The heap for a key in a response, in addition to its bytes. */
     private static final int LISTED_KEY_BYTES = 96;
+
+    /** Below the 500 ms after which etcd's Go client repeats an unanswered keep-alive. */
+    private static final long STALL_MILLIS = 400;
 
     private final Parts parts;
 
@@ -89,7 +94,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             Access access,
             long minTtlSeconds,
             LongSupplier randomId,
-            LongSupplier nanoTime) {}
+            RenewalWindows windows,
+            ScheduledExecutorService timer) {}
 
     public LeaseService(Parts parts) {
         this.parts = parts;
@@ -195,7 +201,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> client) {
         Credentials caller = Credentials.current();
         return new KeepAliveStream(
-                (ServerCallStreamObserver<LeaseKeepAliveResponse>) client, id -> renew(id, caller), parts.nanoTime);
+                (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
+                id -> renew(id, caller),
+                parts.windows.open(),
+                this::afterStall);
+    }
+
+    private void afterStall(Runnable task) {
+        var unused = parts.timer.schedule(task, STALL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**

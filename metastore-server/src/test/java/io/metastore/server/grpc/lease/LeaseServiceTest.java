@@ -58,6 +58,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +73,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(30)
 class LeaseServiceTest {
+    /** No renewal counts as stalled. */
+    private final ScheduledExecutorService timer = new ScheduledThreadPoolExecutor(0) {
+        @Override
+        public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+            return null;
+        }
+    };
+
     private static final long TERM = 2;
     private static final Duration ELECTION = Duration.ofSeconds(1);
 
@@ -148,7 +159,8 @@ class LeaseServiceTest {
                 access,
                 LeaseService.minTtlSeconds(Duration.ofMillis(100), ELECTION),
                 () -> randomIds.remove(),
-                time::get));
+                new RenewalWindows(100),
+                timer));
         server = InProcessServerBuilder.forName("lease-service-test")
                 .directExecutor()
                 .addService(ServerInterceptors.intercept(service, new AccessCheck(access, false)))
@@ -471,7 +483,7 @@ class LeaseServiceTest {
 
         submit(new Command.RevokeExpired(queue.takeExpired(10), TERM));
 
-        assertThat(received).containsExactly(kept(2, 5, 0), kept(3, 6, 600), "completed");
+        assertThat(received).containsExactly(kept(2, 5, 0), kept(2, 6, 600), "completed");
     }
 
     @Test

@@ -22,7 +22,8 @@ class BackgroundTrainingTest {
     @Test
     void trainsOnceAtLowestPriorityAndOnlyWithFreeMemory() throws Exception {
         Path cache = directory.resolve("cache/trained");
-        Path launcher = launcher("echo $1 $(nice) >> '" + cache + "'");
+        // Only GNU's nice prints the current value.
+        Path launcher = launcher("echo $1 $(nice 2>/dev/null || ps -o nice= -p $$) >> '" + cache + "'");
         assertThatThrownBy(() -> BackgroundTraining.train(launcher, cache, 1 << 30))
                 .hasMessageContaining("free memory");
         assertThat(cache).doesNotExist();

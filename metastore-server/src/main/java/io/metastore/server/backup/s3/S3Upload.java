@@ -7,13 +7,17 @@ import com.google.protobuf.ByteString;
 import io.metastore.server.backup.store.StoreUnavailableException;
 import io.metastore.server.backup.store.Upload;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 
 /** Writes an object with one request, or as a multipart upload if it is large. It holds one part in memory. */
 final class S3Upload implements Upload {
@@ -21,6 +25,8 @@ final class S3Upload implements Upload {
     private static final int MIN_PART_BYTES = 5 << 20;
     /** Fewer than the 10,000 parts that S3 allows, because the expected size is approximate. */
     private static final int PLANNED_PARTS = 9_900;
+    /** The smallest usual send buffer. A body that fits is written before the store can close the connection. */
+    private static final int SOCKET_BUFFER_BYTES = 16 << 10;
 
     private final S3Storage storage;
     private final S3Location object;
@@ -94,18 +100,7 @@ final class S3Upload implements Upload {
     }
 
     private void commit(boolean isNew) throws IOException {
-        if (uploadId == null) {
-            storage.create(
-                    object,
-                    isNew,
-                    (s3, condition) -> s3.putObject(
-                            put -> put.bucket(object.bucket())
-                                    .key(object.key())
-                                    .ifNoneMatch(condition)
-                                    .serverSideEncryption(encryption)
-                                    .ssekmsKeyId(kmsKeyId)
-                                    .contentMD5(md5()),
-                            body()));
+        if (uploadId == null && putWhole(isNew)) {
             return;
         }
         uploadPart();
@@ -127,6 +122,46 @@ final class S3Upload implements Upload {
             }
         }
         uploadId = null;
+    }
+
+    /**
+     * Returns false if a large request got no response. A store may refuse a request and close the connection without
+     * reading the body, and the JDK then hides the status. A multipart upload sends the condition in a small request.
+     */
+    private boolean putWhole(boolean isNew) throws IOException {
+        try {
+            storage.create(object, isNew, this::put);
+            return true;
+        } catch (StoreUnavailableException failure) {
+            if (failure.getCause() instanceof NoResponseException) {
+                return false;
+            }
+            throw failure;
+        }
+    }
+
+    private PutObjectResponse put(S3Client s3, @Nullable String condition) {
+        try {
+            return s3.putObject(
+                    put -> put.bucket(object.bucket())
+                            .key(object.key())
+                            .ifNoneMatch(condition)
+                            .serverSideEncryption(encryption)
+                            .ssekmsKeyId(kmsKeyId)
+                            .contentMD5(md5()),
+                    body());
+        } catch (SdkClientException | UncheckedIOException failure) {
+            throw pending.size() > SOCKET_BUFFER_BYTES ? new NoResponseException(failure) : failure;
+        }
+    }
+
+    /** {@link S3Storage} does not retry a request that fails with this exception. */
+    private static final class NoResponseException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        NoResponseException(RuntimeException cause) {
+            super(cause);
+        }
     }
 
     private RequestBody body() {

@@ -33,6 +33,9 @@ public final class FakeS3 implements AutoCloseable {
     public final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
     public volatile Rule rule = (exchange, key) -> 0;
     public volatile boolean refusesOverwrites;
+    /** Whether the store sends the {@link #rule}'s error, and closes the connection, without reading the body. */
+    volatile boolean refusesEarly;
+
     final List<String> stsRequests = new CopyOnWriteArrayList<>();
 
     private final Map<String, Map<Integer, ByteString>> uploads = new ConcurrentHashMap<>();
@@ -86,7 +89,9 @@ public final class FakeS3 implements AutoCloseable {
         String key = path.replaceFirst("^/bucket/?", "");
         String method = exchange.getRequestMethod();
         int status = rule.apply(exchange, key);
-        byte[] body = exchange.getRequestBody().readAllBytes();
+        byte[] body = status != 0 && refusesEarly
+                ? new byte[0]
+                : exchange.getRequestBody().readAllBytes();
         Map<String, String> query = query(exchange);
         boolean conditional = exchange.getRequestHeaders().containsKey("If-None-Match");
         if (status != 0) {

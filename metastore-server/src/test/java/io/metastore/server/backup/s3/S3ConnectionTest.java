@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.backup.store.BackupStorage;
+import io.metastore.server.backup.store.Upload;
 import io.metastore.server.config.S3Config;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.tls.TestCa;
@@ -19,11 +20,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -87,6 +90,33 @@ class S3ConnectionTest {
             return 0;
         };
         upload(Duration.ofSeconds(1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 501", "false, 403"})
+    void adaptsToAStoreThatRefusesALargeUploadWithoutReadingIt(boolean refusesCondition, int status)
+            throws IOException {
+        s3.refusesEarly = true;
+        s3.rule = (exchange, key) -> {
+            String query = Objects.toString(exchange.getRequestURI().getQuery(), "");
+            boolean creates =
+                    query.isEmpty() || (exchange.getRequestMethod().equals("POST") && query.contains("uploadId"));
+            return creates && exchange.getRequestHeaders().containsKey("If-None-Match") == refusesCondition
+                    ? status
+                    : 0;
+        };
+
+        try (Upload upload = storage.root().resolve("large").create(PART_BYTES)) {
+            upload.write(ByteBuffer.allocate(PART_BYTES));
+            if (refusesCondition) {
+                upload.commitNew();
+            } else {
+                upload.commit();
+            }
+        }
+
+        assertThat(s3.objects).containsOnlyKeys("p/large");
+        assertThat(s3.objects.get("p/large")).hasSize(PART_BYTES);
     }
 
     @Test

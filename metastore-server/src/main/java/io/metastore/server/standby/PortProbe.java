@@ -23,10 +23,18 @@ final class PortProbe {
      */
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+    /** Members send their findings as text, so all releases must use this reason. */
+    static final String ACCEPTS = "accepts connections";
+
     private PortProbe() {}
 
     /** An address that did not refuse the connection. */
-    record Finding(String url, boolean accepted, String reason) {}
+    record Finding(String url, String reason) {
+        @Override
+        public String toString() {
+            return url + " " + reason;
+        }
+    }
 
     /** Probes all addresses of the URLs at once, until one accepts the connection. */
     static List<Finding> run(Collection<String> urls, Scope scope) throws IOException {
@@ -41,7 +49,7 @@ final class PortProbe {
                         pending.add(new Attempt(url, address, socket));
                     }
                 } catch (UnknownHostException | IllegalArgumentException unusable) {
-                    findings.add(new Finding(url, false, "cannot be probed: " + unusable));
+                    findings.add(new Finding(url, "cannot be probed: " + unusable));
                 }
             }
             long start = System.nanoTime();
@@ -49,7 +57,7 @@ final class PortProbe {
                 for (Attempt attempt : List.copyOf(pending)) {
                     try {
                         if (attempt.isAccepted()) {
-                            return List.of(new Finding(attempt.url(), true, "accepts connections"));
+                            return List.of(new Finding(attempt.url(), ACCEPTS));
                         }
                     } catch (ConnectException refused) {
                         pending.remove(attempt);
@@ -81,7 +89,7 @@ final class PortProbe {
         }
 
         Finding doubt(String reason) {
-            return new Finding(url, false, reason);
+            return new Finding(url, reason);
         }
     }
 }

@@ -120,8 +120,7 @@ final class Promoter {
     }
 
     private void requireLost(Scope scope, PromoteResponse.Builder response) {
-        Optional<String> sign = search.signOfLife(
-                scope, member -> response.addNotes("Member " + member + " did not probe the source."));
+        Optional<String> sign = search.signOfLife(scope, response::addNotes);
         String detail = "";
         // A request explains more than a connection, and may reach the source through an HTTP proxy.
         if (probe != null) {
@@ -138,6 +137,7 @@ final class Promoter {
             throw refusal("may be running (" + sign.get() + detail + "): stop it or correct the --standby-* flags");
         }
         scope.check(); // a probe that was cut short proves nothing
+        response.getNotesList().forEach(note -> LOG.warn("forcing the promotion note={}", note));
     }
 
     private @Nullable StandbyException failureOfRead(SourceProbe source, Scope scope) {

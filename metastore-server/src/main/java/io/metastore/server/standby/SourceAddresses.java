@@ -9,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,12 +81,11 @@ final class SourceAddresses {
     }
 
     /**
-     * Returns why the source may be running, or empty if every client address refuses a connection and no peer address
-     * accepts one. A silent peer address means nothing, because peer ports are usually closed to other sites.
+     * Describes the first address that accepts a connection, or else all that could not be checked. Empty if all refuse.
      *
      * @param ownUrls those of the standby's members, which may have the same peer URLs as the source's
      */
-    Optional<String> signOfLife(List<String> ownUrls, Scope scope) throws IOException {
+    List<String> probe(List<String> ownUrls, Scope scope) throws IOException {
         List<String> clientUrls = clientUrls();
         if (clientUrls.isEmpty()) {
             throw new IOException("the member runs without --standby-of, and does not know its address");
@@ -99,9 +97,9 @@ final class SourceAddresses {
                 .map(SourceAddresses::urlOf)
                 .filter(url -> resolve(url).noneMatch(own::contains));
         return PortProbe.run(Stream.concat(clientUrls.stream(), peerUrls).toList(), scope).stream()
-                .filter(finding -> finding.accepted() || clientUrls.contains(finding.url()))
-                .map(finding -> finding.url() + " " + finding.reason())
-                .findFirst();
+                .map(PortProbe.Finding::toString)
+                .distinct()
+                .toList();
     }
 
     List<String> clientUrls() throws IOException {

@@ -6,9 +6,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -34,11 +38,11 @@ final class SourceSearch {
     }
 
     /**
-     * Returns why the source may be running.
+     * Returns the address that accepts connections, if any member finds one.
      *
-     * @param skipped receives the other members that are down or cannot probe, which must not prevent a promotion
+     * @param notes receives the addresses that could not be checked, and the members that could not probe
      */
-    Optional<String> signOfLife(Scope scope, Consumer<String> skipped) {
+    Optional<String> signOfLife(Scope scope, Consumer<String> notes) {
         Map<Member, CompletableFuture<byte[]>> others = new LinkedHashMap<>();
         for (Member member : replica.state().members().members()) {
             if (member.id() != replica.memberId()) {
@@ -47,42 +51,58 @@ final class SourceSearch {
                                 .call(id, METHOD, new byte[0], timeout)));
             }
         }
+        Set<String> unchecked = new LinkedHashSet<>();
         try {
-            return probe(scope).or(() -> firstSign(others, scope, skipped));
+            unchecked.addAll(probe(scope));
         } catch (IOException failure) {
-            return Optional.of("the leader cannot probe it: " + failure.getMessage());
+            notes.accept("The leader did not probe the source: " + failure.getMessage() + ".");
         }
+        Optional<String> sign = accepting(unchecked).or(() -> firstSign(others, scope, unchecked, notes));
+        if (sign.isEmpty()) {
+            unchecked.forEach(finding -> notes.accept("Could not check the source: " + finding + "."));
+        }
+        return sign;
     }
 
     private static Optional<String> firstSign(
-            Map<Member, CompletableFuture<byte[]>> probes, Scope scope, Consumer<String> skipped) {
+            Map<Member, CompletableFuture<byte[]>> probes, Scope scope, Set<String> unchecked, Consumer<String> notes) {
         for (Map.Entry<Member, CompletableFuture<byte[]>> probe : probes.entrySet()) {
             Member member = probe.getKey();
             String name = member.hasStarted() ? member.name() : Long.toHexString(member.id());
             try {
-                byte[] sign = scope.await(probe.getValue());
-                if (sign.length > 0) {
-                    return Optional.of("for member " + name + ", " + new String(sign, StandardCharsets.UTF_8));
+                List<String> findings = new String(scope.await(probe.getValue()), StandardCharsets.UTF_8)
+                        .lines()
+                        .toList();
+                Optional<String> sign = accepting(findings);
+                if (sign.isPresent()) {
+                    return Optional.of("for member " + name + ", " + sign.get());
                 }
+                unchecked.addAll(findings);
             } catch (RuntimeException failure) {
                 scope.check();
                 LOG.warn("member did not probe the source member={} error={}", name, failure.getMessage());
-                skipped.accept(name);
+                notes.accept("Member " + name + " did not probe the source.");
             }
         }
         return Optional.empty();
     }
 
+    private static Optional<String> accepting(Collection<String> findings) {
+        return findings.stream()
+                .filter(finding -> finding.endsWith(PortProbe.ACCEPTS))
+                .findFirst();
+    }
+
     private byte[] probeForLeader() {
         try {
-            return probe(new Scope(() -> {})).orElse("").getBytes(StandardCharsets.UTF_8);
+            return String.join("\n", probe(new Scope(() -> {}))).getBytes(StandardCharsets.UTF_8);
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
     }
 
-    private Optional<String> probe(Scope scope) throws IOException {
-        return addresses.signOfLife(
+    private List<String> probe(Scope scope) throws IOException {
+        return addresses.probe(
                 replica.state().members().members().stream()
                         .flatMap(member -> Stream.concat(member.peerUrls().stream(), member.clientUrls().stream()))
                         .toList(),

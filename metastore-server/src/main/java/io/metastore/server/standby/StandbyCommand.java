@@ -122,8 +122,7 @@ public final class StandbyCommand {
                 .addOption(flag(
                         "--fence", "Stop the source's writes with a CORRUPT alarm; etcdctl alarm disarm undoes it."))
                 .addOption(flag("--force", "Promote without the source. Its latest writes may be lost."))
-                .addOption(
-                        flag("--ignore-source", "With --force, promote even if the source is running or unreachable."))
+                .addOption(flag("--ignore-source", "With --force, promote even if the source accepts connections."))
                 .addOption(option(
                         "--bump-revision",
                         long.class,

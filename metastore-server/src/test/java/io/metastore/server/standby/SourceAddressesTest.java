@@ -22,24 +22,24 @@ class SourceAddressesTest {
 
     @Test
     void refusedConnectionIsNoSignOfLife() throws IOException {
-        assertThat(signOfLife(FreePorts.next())).isEmpty();
+        assertThat(finding(FreePorts.next())).isEmpty();
     }
 
     /** Linux drops connection requests while the accept queue is full, as a partition does. */
     @Test
     @EnabledOnOs(OS.LINUX)
-    void silentSourceMayBeRunning() throws IOException {
+    void silentSourceIsReportedAsUnchecked() throws IOException {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             for (int queued = 0; queued < 2; queued++) {
-                assertThat(signOfLife(listener.getLocalPort()).orElseThrow()).contains("accepts connections");
+                assertThat(finding(listener.getLocalPort()).orElseThrow()).contains("accepts connections");
             }
-            assertThat(signOfLife(listener.getLocalPort()).orElseThrow()).contains("is silent");
+            assertThat(finding(listener.getLocalPort()).orElseThrow()).contains("is silent");
         }
     }
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void peerPortCountsUnlessItIsSilentOrTheStandbysOwn() throws IOException {
+    void peerPortIsProbedUnlessItIsTheStandbysOwn() throws IOException {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             String peer = "http://127.0.0.1:" + listener.getLocalPort();
             SourceAddresses addresses = new SourceAddresses(dataDir, List.of("http://127.0.0.1:" + FreePorts.next()));
@@ -47,13 +47,15 @@ class SourceAddressesTest {
             addresses.confirm(List.of(Member.newBuilder().addPeerURLs(peer).build()));
             Scope scope = new Scope(() -> {});
 
-            assertThat(addresses.signOfLife(List.of(peer.replace("127.0.0.1", "localhost")), scope))
+            assertThat(addresses.probe(List.of(peer.replace("127.0.0.1", "localhost")), scope))
                     .isEmpty();
             for (int queued = 0; queued < 2; queued++) {
-                assertThat(addresses.signOfLife(List.of(), scope).orElseThrow())
-                        .isEqualTo(peer + " accepts connections");
+                assertThat(addresses.probe(List.of(), scope)).containsExactly(peer + " accepts connections");
             }
-            assertThat(addresses.signOfLife(List.of(), scope)).isEmpty();
+            assertThat(addresses.probe(List.of(), scope))
+                    .singleElement()
+                    .asString()
+                    .startsWith(peer + " is silent");
         }
     }
 
@@ -66,12 +68,12 @@ class SourceAddressesTest {
             new SourceAddresses(dataDir, List.of("http://127.0.0.1:" + listed))
                     .confirm(List.of(Member.newBuilder().addClientURLs(url).build()));
 
-            assertThat(signOfLife(listed)).contains(url + " accepts connections");
+            assertThat(finding(listed)).contains(url + " accepts connections");
         }
     }
 
-    private Optional<String> signOfLife(int port) throws IOException {
+    private Optional<String> finding(int port) throws IOException {
         return new SourceAddresses(dataDir, List.of("http://127.0.0.1:" + port))
-                .signOfLife(List.of(), new Scope(() -> {}));
+                .probe(List.of(), new Scope(() -> {})).stream().findFirst();
     }
 }

@@ -38,6 +38,9 @@ import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.internal.StandbyRows;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -55,6 +58,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -305,9 +310,35 @@ class StandbyTest {
             assertPromotionFails("--force", "accepts connections");
         }
         Files.delete(standby.dataDir(0).resolve("member/standby-source"));
-        assertPromotionFails("--force", "does not know its address");
-        assertThat(ours.command("promote", "--force", "--ignore-source").exitCode())
-                .isZero();
+        assertThat(ours.command("promote", "--force").text())
+                .startsWith("Promoted")
+                .contains("The leader did not probe the source", "does not know its address");
+    }
+
+    /** Linux drops connection requests while the accept queue is full, like a site without power. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void forcesThePromotionAfterAPowerLossAndNamesTheUncheckedAddresses() throws Exception {
+        standby.addMember();
+        follow();
+        source.close();
+        standby.close();
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+                Socket first = new Socket();
+                Socket second = new Socket()) {
+            first.connect(listener.getLocalSocketAddress());
+            second.connect(listener.getLocalSocketAddress());
+            String silent = "http://127.0.0.1:" + listener.getLocalPort();
+            standby.flags.put(Flag.STANDBY_OF, silent);
+            standby.start();
+
+            // An election can make the command repeat its request.
+            Eventually.answer(Client.BOUND, () -> assertThat(
+                                    ours.command("promote", "--force").text())
+                            .containsIgnoringCase("promoted at"))
+                    .containsAnyOf("Could not check the source: " + silent + " is silent", "Already promoted");
+        }
+        assertThat(ours.keys(false)).containsExactly("a");
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.metastore.server.files.FileTrees;
 import io.metastore.server.replication.Applier;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.state.StateMachine;
@@ -43,14 +44,17 @@ public final class StagedMember {
         long index = members.size();
         try (DataDirectory data = DataDirectory.open(staging)) {
             data.keepLogIn(walDir, identity.memberId());
+            int level;
             try (KvEngine engine = RocksEngine.open(data.state(), OfflineBudget.engine())) {
                 progress.begin("restoring", file.totalBytes());
                 StateMachine.restore(engine, file, members, bumpRevision, index, TERM, progress::at);
                 RaftSeed.write(
                         data.raft(), voters, index, TERM, directory -> engine.checkpoint(Applier.stateIn(directory)));
+                level = new MemberStore(engine).dataLevel();
             }
             Origin.of(file, System.currentTimeMillis()).toMarker().write(Origin.fileIn(staging.resolve("member")));
-            identity.write(data);
+            // After a rollback, a newer release restores for an older one. The first start raises the mark.
+            identity.write(data, level);
             if (walDir.isPresent()) {
                 relinkLog(data);
             }

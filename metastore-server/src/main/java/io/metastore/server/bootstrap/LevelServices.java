@@ -7,6 +7,7 @@ import io.metastore.server.cluster.ClusterPeers;
 import io.metastore.server.cluster.LevelKeeper;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
 import io.metastore.server.grpc.auth.AuthSizeLimit;
 import io.metastore.server.memory.CapacityCheck;
@@ -17,6 +18,7 @@ import io.metastore.server.replication.Replica;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
 import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.state.ClusterLevel;
@@ -57,6 +59,19 @@ final class LevelServices {
                 config.memoryBudgetBytes(),
                 () -> AuthSizeLimit.bytesOf(replica.state().auth().state()),
                 () -> engine instanceof MemoryEngine memory ? memory.heapBytes() : 0);
+    }
+
+    /**
+     * Gives a restored directory this release's level at its first start, as a new directory has it. Otherwise the member
+     * would count as upgraded, and stay at the lowest level until all peers respond.
+     */
+    static void markIfRestored(DataDirectory data, StateMachine state) throws StartException {
+        MemberStore members = state.members();
+        if (!members.members().isEmpty()
+                && members.clusterVersion().isEmpty()
+                && members.levels().activeMembers().isEmpty()) {
+            Identity.read(data).write(data);
+        }
     }
 
     /** Returns the capacity of a member in this JVM. */

@@ -1,6 +1,7 @@
 package io.metastore.server.bootstrap;
 
 import io.metastore.raft.FatalHandler;
+import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
 import io.metastore.raft.RaftNode;
@@ -94,6 +95,7 @@ final class MemberStarter {
     private final CompletableFuture<Void> closing;
     private final Closer closer;
     private final MemberThreads threads;
+    private final CatchUpGuard catchUpGuard;
 
     /** The engine, once it is open. After a fatal error it must not flush on close. */
     private final AtomicReference<@Nullable KvEngine> toAbandon = new AtomicReference<>();
@@ -122,6 +124,7 @@ final class MemberStarter {
         this.host = host;
         this.closing = host.closing();
         this.closer = closer;
+        this.catchUpGuard = new CatchUpGuard(config);
         this.threads = new MemberThreads(
                 "metastore-" + config.name() + "-",
                 (thread, cause) -> this.fatal.fatal("thread " + thread.getName() + " died", cause));
@@ -175,6 +178,7 @@ final class MemberStarter {
 
         // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
         bootstrap.store(data, storage.state().appliedIndex());
+        LevelServices.markIfRestored(data, storage.state());
         Replica replica = startRaft(storage, peers, instrumentation, logScan);
 
         // Raft elects a leader and replays the log while the services are built.
@@ -285,7 +289,8 @@ final class MemberStarter {
 
         storage.data().keepLogIn(config.walDir(), memberId);
         // Even when forced, a member that began with peers and has no committed entry must not bootstrap alone.
-        RaftConfig raftConfig = raftConfig(storage.data(), cluster.configured(), peers.network());
+        RaftConfig raftConfig = raftConfig(
+                storage.data(), cluster.configured(), catchUpGuard.inFrontOf(peers.network(), state, memberId));
         if (cluster.forced()) {
             ForcedCluster.force(raftConfig, state.members(), applier);
         }
@@ -366,6 +371,7 @@ final class MemberStarter {
             await(raft.reads().catchUp(), StartupCondition.COMMITTED_ENTRIES, replica);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
         }
+        catchUpGuard.disarm();
         data.noteServing();
     }
 
@@ -460,7 +466,7 @@ final class MemberStarter {
                 () -> onDataLoss(data, begins && bootstrappedAlone));
     }
 
-    private RaftConfig raftConfig(DataDirectory data, Bootstrap bootstrap, PeerNetwork peers) {
+    private RaftConfig raftConfig(DataDirectory data, Bootstrap bootstrap, PeerTransport peers) {
         Identity identity = bootstrap.identity();
         List<Long> initialMemberIds =
                 bootstrap.founders().stream().map(Member::id).toList();
@@ -546,10 +552,10 @@ final class MemberStarter {
         }
     }
 
-    /** Waits without a timeout, until the condition holds or the member is closed, removed or found to have lost data. */
+    /** Waits without a timeout, until the condition holds or the member is closed, removed, too small or found to have lost data. */
     private void await(CompletableFuture<Void> done, StartupCondition awaited, Replica replica)
             throws ExecutionException, InterruptedException, StartException {
-        CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, dataLoss);
+        CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, dataLoss, catchUpGuard.refusal());
         while (true) {
             try {
                 ready.get(WAIT_LOG_INTERVAL.toSeconds(), TimeUnit.SECONDS);
@@ -562,6 +568,7 @@ final class MemberStarter {
                 if (dataLoss.isDone()) {
                     throw Bootstrap.dataIsGone(replica.memberId());
                 }
+                catchUpGuard.check();
                 return;
             } catch (TimeoutException notYet) {
                 if (replica.raft().isSoleVoter()) {

@@ -118,6 +118,7 @@ public final class EtcdImport {
             ImportCheck.Result checked = ImportCheck.run(wal, file, member.resolve("snap"), progress);
             staged.write(file, checked.identity(), checked.members(), 0, progress);
             try (DataDirectory data = DataDirectory.open(staging)) {
+                checked.identity().write(data); // this release starts the member, so its level applies
                 data.noteImported();
             }
             DataDirectory.force(staging);

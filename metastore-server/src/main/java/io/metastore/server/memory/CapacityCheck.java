@@ -2,7 +2,6 @@ package io.metastore.server.memory;
 
 import io.metastore.api.log.Capacity;
 import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.cluster.Levels;
 import io.metastore.storage.state.StateMachine;
 import java.util.Locale;
 import java.util.Optional;
@@ -17,6 +16,9 @@ public final class CapacityCheck {
     private static final double MARGIN = 1.125;
 
     private static final long MIB = 1 << 20;
+
+    /** The other entries that a message can carry beside its largest one. */
+    private static final long BATCH_BYTES = 4 * MIB;
 
     private final StateMachine state;
     private final long memberId;
@@ -55,14 +57,10 @@ public final class CapacityCheck {
 
     /** Describes the shortage and the memory that this member needs; empty if the state fits. */
     public Optional<String> shortage() {
-        Levels levels = state.members().levels();
-        boolean published = levels.profile(memberId)
-                .filter(profile -> profile.getSupportedLevel() >= FeatureLevel.PROFILES && profile.hasCapacity())
-                .isPresent();
-        if (!published && !state.members().isJoining(memberId)) {
-            return Optional.empty(); // upgraded, restored or imported, so the quorum may depend on this member
+        if (!isChecked(state, memberId)) {
+            return Optional.empty();
         }
-        Capacity limits = levels.capacity();
+        Capacity limits = state.members().levels().capacity();
         long leases = state.leases().size();
         double forLeases =
                 load(() -> leases * ClusterLimits.HEAP_BYTES_PER_LEASE, own.getHeapBytes(), limits.getHeapBytes());
@@ -73,14 +71,45 @@ public final class CapacityCheck {
             return Optional.empty();
         }
         String cause = forLeases >= 1 ? leases + " leases" : forAuth >= 1 ? "users and roles" : "data";
-        long heap = own.getHeapBytes() + own.getDataBytes();
-        return Optional.of(String.format(
+        return Optional.of(describe(cause, own.getHeapBytes() + own.getDataBytes(), budgetBytes, worst));
+    }
+
+    /** Whether the cluster may have admitted larger requests than this member holds, judging by its stored state. */
+    public static boolean mayReceiveLargerRequests(StateMachine state, long memberId, MemoryBudget budget) {
+        return state.members().members().isEmpty()
+                || (isChecked(state, memberId)
+                        && budget.maxRequestBytes() * MARGIN
+                                < state.members().levels().capacity().getRequestBytes());
+    }
+
+    /** Describes the memory that a Raft message needs; empty unless it holds an entry above this member's limit. */
+    public static Optional<String> shortageForMessage(int bytes, MemoryBudget budget, long budgetBytes) {
+        if (bytes - BATCH_BYTES <= budget.maxRequestBytes()) {
+            return Optional.empty();
+        }
+        double load = (double) bytes * MemoryBudget.HEAP_BYTES_PER_REQUEST_BYTE / budget.heapBytes();
+        return Optional.of(describe("requests of " + mebibytes(bytes) + " MiB", budget.heapBytes(), budgetBytes, load));
+    }
+
+    /** False for a member that was upgraded, restored or imported, because the quorum may depend on it. */
+    private static boolean isChecked(StateMachine state, long memberId) {
+        return state.members().isJoining(memberId)
+                || state.members()
+                        .levels()
+                        .profile(memberId)
+                        .filter(profile ->
+                                profile.getSupportedLevel() >= FeatureLevel.PROFILES && profile.hasCapacity())
+                        .isPresent();
+    }
+
+    private static String describe(String cause, long heap, long budgetBytes, double load) {
+        return String.format(
                 Locale.ROOT,
                 "this member is too small for the cluster's %s: it has %d MiB of heap and needs %d MiB; raise --memory-budget%s",
                 cause,
                 heap / MIB,
-                mebibytes(heap * worst * MARGIN),
-                budgetBytes > 0 ? " to " + mebibytes(budgetBytes * worst * MARGIN) * MIB : ""));
+                mebibytes(heap * load * MARGIN),
+                budgetBytes > 0 ? " to " + mebibytes(budgetBytes * load * MARGIN) * MIB : "");
     }
 
     /** The used fraction of a capacity; 0 if the cluster's limit already protects it. */

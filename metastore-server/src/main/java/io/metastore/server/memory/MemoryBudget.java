@@ -16,6 +16,8 @@ import io.metastore.storage.watch.WatchConfig;
  * @param engineBytes RocksDB's native memory, or heap for the data of the in-memory engine
  */
 public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
+    static final int HEAP_BYTES_PER_REQUEST_BYTE = 24;
+
     private static final long MIB = 1 << 20;
     private static final long SMALL_HEAP_BYTES = 128 * MIB;
 
@@ -98,7 +100,7 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
 
     /** The largest request that can be received, replicated and applied. Every budget serves etcd's default. */
     public int maxRequestBytes() {
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(2 * MIB, heapBytes / 24));
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(2 * MIB, heapBytes / HEAP_BYTES_PER_REQUEST_BYTE));
     }
 
     /** The default limit on client connections, whose state and first calls are outside the account. */

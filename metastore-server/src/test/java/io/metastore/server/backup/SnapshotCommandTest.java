@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.FreePorts;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.SnapshotStatus;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.engine.MemoryEngine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,6 +21,8 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -64,6 +68,30 @@ class SnapshotCommandTest {
         try (var files = Files.list(target)) {
             assertThat(files).containsExactly(target.resolve("member"));
         }
+    }
+
+    @Test
+    void restoredDirectoryAdmitsOlderReleasesUntilItsFirstStart() throws Exception {
+        String peer = "http://127.0.0.1:" + FreePorts.next();
+        assertThat(run(
+                        "restore",
+                        snapshot.toString(),
+                        "--data-dir=" + target,
+                        "--initial-advertise-peer-urls=" + peer,
+                        "--initial-cluster=default=" + peer + ",late=http://127.0.0.1:" + FreePorts.next()))
+                .isZero();
+        Path identity = target.resolve("member/identity");
+        assertThat(identity).content().startsWith("format=2");
+
+        // The member has no quorum, so it cannot learn a level from its peer.
+        MetaStoreServer server = MetaStoreServer.builder().dataDir(target).build();
+        FutureTask<?> start = new FutureTask<>(server::start);
+        try (server) {
+            new Thread(start, "start").start();
+            Eventually.await(Duration.ofMinutes(1), () -> "this release's level", () -> Files.readString(identity)
+                    .startsWith("format=" + FeatureLevel.supported()));
+        }
+        assertThatThrownBy(start::get).isInstanceOf(ExecutionException.class);
     }
 
     @Test

@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.util.concurrent.Futures;
+import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.DowngradeRequest.DowngradeAction;
+import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.cluster.LocalCluster.LocalMember;
 import io.metastore.server.config.Flag;
 import io.metastore.server.process.Eventually;
@@ -61,6 +64,32 @@ class MemberProfilesTest {
             cluster.stop(first);
             assertThatThrownBy(() -> cluster.join("m1", SMALL)).hasStackTraceContaining("too small");
             cluster.join("m1").put("restarted");
+        }
+    }
+
+    @Test
+    void loweredBudgetIsRefusedOnlyIfTheMemberHasMissedALargeRequest() throws Exception {
+        Map<Flag, String> flags = Map.of(
+                Flag.MEMORY_BUDGET, "536870912", Flag.STORAGE_ENGINE, "rocksdb", Flag.MAX_REQUEST_BYTES, "33554432");
+        try (LocalCluster cluster = new LocalCluster(directory, 3, flags)) {
+            LocalMember follower = cluster.awaitFollower();
+            cluster.stop(follower);
+            PutRequest large = PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("large"))
+                    .setValue(ByteString.copyFrom(new byte[7 << 20]))
+                    .build();
+            Eventually.answer(LocalCluster.BOUND, () -> KVGrpc.newBlockingStub(
+                            cluster.awaitLeader().channel())
+                    .put(large));
+
+            String refusal = catchThrowable(() -> cluster.join(follower.name(), SMALL))
+                    .getCause()
+                    .getMessage();
+            assertThat(refusal).contains("too small for the cluster's requests of 8 MiB", "raise --memory-budget to");
+
+            cluster.stop(cluster.join(
+                    follower.name(), Map.of(Flag.MEMORY_BUDGET, refusal.substring(refusal.lastIndexOf(' ') + 1))));
+            cluster.join(follower.name(), SMALL).put("has missed nothing large");
         }
     }
 

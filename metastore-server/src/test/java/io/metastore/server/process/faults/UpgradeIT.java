@@ -59,7 +59,10 @@ class UpgradeIT {
             goBackAndForth(cluster, flags, () -> awaitWrites(load, 3));
             EventLog history = check(load, 3);
 
-            assertRestores(backup, history);
+            assertRestores(backup, history, current);
+            if (LEVEL >= FeatureLevel.STANDBY) {
+                assertRestores(backup, history, earlier);
+            }
             assertEarlierReleaseCannotJoin(cluster);
         }
     }
@@ -114,7 +117,7 @@ class UpgradeIT {
         joiner.runBy(current).start();
     }
 
-    private void assertRestores(Path backup, EventLog history) throws Exception {
+    private void assertRestores(Path backup, EventLog history, Program starter) throws Exception {
         Path data = Files.createTempDirectory(directory, "restored").resolve("data");
         String tool =
                 Path.of(current.command().get(0)).resolveSibling("metastore").toString();
@@ -127,7 +130,7 @@ class UpgradeIT {
                         backup.toString(),
                         "--to-revision=" + history.lastRevision(),
                         "--data-dir=" + data));
-        try (ProcessMember restored = new ProcessMember(current, data).start()) {
+        try (ProcessMember restored = new ProcessMember(starter, data).start()) {
             assertHolds(restored, history);
         }
     }

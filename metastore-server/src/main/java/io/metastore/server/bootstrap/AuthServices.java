@@ -24,8 +24,6 @@ record AuthServices(
         Passwords passwords,
         @Nullable Auditor auditor) {
     private static final Duration AUDIT_REPORT = Duration.ofMinutes(1);
-    /** The number of passwords that one thread can verify at the default cost before their clients time out. */
-    private static final int BCRYPT_QUEUE = 128;
 
     static AuthServices start(
             ServerConfig config, StateMachine state, MemberThreads threads, Metrics metrics, Closer closer)
@@ -42,9 +40,9 @@ record AuthServices(
             audit.registerMetrics(metrics);
             threads.repeat(AUDIT_REPORT, audit::report);
         }
-        Passwords passwords = new Passwords(
-                config.auth().bcryptCost(),
-                threads.pool("bcrypt", Math.max(1, MemoryBudget.of(config).cores() / 2), BCRYPT_QUEUE));
+        int cores = MemoryBudget.of(config).cores();
+        Passwords passwords =
+                new Passwords(config.auth().bcryptCost(), SchedulerLanes.lane(threads, "bcrypt", cores, cores));
         return new AuthServices(tokens, access, passwords, audit == null ? null : new Auditor(audit, access));
     }
 

@@ -224,8 +224,7 @@ final class ClientServerFactory {
                 urgentReaders,
                 () -> Standby.isIncomplete(state) ? Optional.of(EtcdError.STANDBY_NOT_SEEDED) : Optional.empty());
         bindMetrics(hub, health);
-        Scrapes scrapes =
-                new Scrapes(instrumentation.metrics(), lanes.longReads().newClient());
+        Scrapes scrapes = new Scrapes(instrumentation.metrics(), threads.pool("scrape", 1, READ_QUEUE));
         Gateway gateway =
                 new Gateway(loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), account);
         StatsEndpoint stats = new StatsEndpoint(

@@ -4,35 +4,37 @@ import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.scheduler.FairLane;
 import io.metastore.server.scheduler.Handshakes;
 import io.metastore.server.scheduler.ReadLane;
+import io.metastore.server.scheduler.ReadTurns;
 import io.metastore.storage.mvcc.ReadLimit;
 
 /** The scheduler's threads, sized by the cores and the memory budget. */
 record SchedulerLanes(ReadLane shortReads, FairLane longReads, FairLane largeReads, Handshakes handshakes) {
-    /** About a millisecond of work. */
-    private static final ReadLimit SHORT = new ReadLimit(512 << 10, 512 << 10);
-
     /** The share of the heap for the responses of long reads. */
     private static final int LONG_READS_DIVISOR = 16;
 
+    /** Each paused read keeps a thread and a page of keys. */
+    private static final long HEAP_PER_PAUSED_READ = 4 << 20;
+
+    private static final int MAX_PAUSED_READS = 64;
+
     static SchedulerLanes of(MemoryBudget memory, MemberThreads threads) {
         int cores = memory.cores();
-        int half = Math.max(1, cores / 2);
+        int started = cores + (int) Math.min(MAX_PAUSED_READS, memory.heapBytes() / HEAP_PER_PAUSED_READ);
         // One client can use every core, and another still finds a free thread.
         FairLane brief = lane(threads, "read", cores + 1, cores);
-        FairLane lengthy = lane(threads, "long-read", cores + 1, cores);
+        FairLane lengthy = lane(threads, "long-read", started + 1, started);
         FairLane large = lane(threads, "large-read", memory.readThreads(), memory.readThreads());
-        ReadLimit medium = new ReadLimit(Long.MAX_VALUE, memory.heapBytes() / LONG_READS_DIVISOR / (cores + 1));
+        // Each running read gets one share, and the paused reads together another.
+        long share = memory.heapBytes() / LONG_READS_DIVISOR / (cores + 1);
+        ReadLane last = new ReadLane(large, null, ReadLimit.NONE, null);
+        ReadLane sliced =
+                new ReadLane(lengthy, new ReadTurns(cores, share), new ReadLimit(Long.MAX_VALUE, share), last);
+        ReadLane first = new ReadLane(brief, null, new ReadLimit(ReadLimit.SLICE_BYTES, ReadLimit.SLICE_BYTES), sliced);
         return new SchedulerLanes(
-                new ReadLane(brief, SHORT, new ReadLane(lengthy, medium, new ReadLane(large, ReadLimit.NONE, null))),
-                lengthy,
-                large,
-                new Handshakes(
-                        lane(threads, "handshake", half + 1, half),
-                        threads.pool("tls", half, Integer.MAX_VALUE),
-                        half));
+                first, lengthy, large, new Handshakes(lane(threads, "tls", cores, cores), System::nanoTime));
     }
 
-    private static FairLane lane(MemberThreads threads, String role, int size, int perClient) {
+    static FairLane lane(MemberThreads threads, String role, int size, int perClient) {
         return new FairLane(threads.pool(role, size, size), size, perClient, System::nanoTime);
     }
 }

@@ -222,7 +222,7 @@ public final class GrpcServer implements AutoCloseable {
                                 settings.keepAlive().minTime())))
                 .bossEventLoopGroup(sockets.acceptLoop)
                 .workerEventLoopGroup(sockets.loops)
-                .channelFactory(sockets.channels(socket, offer))
+                .channelFactory(sockets.channels(socket))
                 // ProtocolDetector has its own timeouts, and an HTTP/1 connection never completes
                 // gRPC's handshake.
                 .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
@@ -280,7 +280,7 @@ public final class GrpcServer implements AutoCloseable {
             Settings settings, ListenSocket socket, ProtocolDetector.Offer offer, Sockets sockets) throws IOException {
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(sockets.acceptLoop, sockets.loops)
-                .channelFactory(sockets.channels(socket, offer))
+                .channelFactory(sockets.channels(socket))
                 .option(ChannelOption.SO_BACKLOG, 128)
                 .childOption(ChannelOption.ALLOCATOR, settings.buffers())
                 .childHandler(new ChannelInitializer<>() {
@@ -316,13 +316,10 @@ public final class GrpcServer implements AutoCloseable {
             AddressLimit perAddress,
             ConnectionLimit limit,
             StalledClients stalled) {
-        ChannelFactory<ServerChannel> channels(ListenSocket socket, ProtocolDetector.Offer offer) {
+        ChannelFactory<ServerChannel> channels(ListenSocket socket) {
             return () -> {
                 ServerChannel channel = socket.channels().newChannel();
                 channel.pipeline().addLast(perAddress, limit, connections, stalled, gate);
-                if (offer.tls() != null && offer.handshakes() != null) {
-                    channel.pipeline().addLast(offer.handshakes().newSlowStart());
-                }
                 return channel;
             };
         }

@@ -214,7 +214,7 @@ public final class Services {
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
                 keys,
-                parts.pools().largeReads().newClient(),
+                parts.pools().largeReads()::executorOf,
                 parts.headers(),
                 parts.access(),
                 checks,

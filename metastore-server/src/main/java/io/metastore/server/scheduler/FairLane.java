@@ -59,7 +59,10 @@ public final class FairLane {
 
     /** Returns an executor whose tasks count as those of one client. */
     public Executor newClient() {
-        Object client = new Object();
+        return executorOf(new Object());
+    }
+
+    public Executor executorOf(Object client) {
         return task -> execute(client, task);
     }
 
@@ -86,10 +89,6 @@ public final class FairLane {
             workers++;
         }
         pool.execute(this::work);
-    }
-
-    synchronized int queued() {
-        return queued;
     }
 
     private void work() {
@@ -128,7 +127,6 @@ public final class FairLane {
 
     private void requeue(Flow flow) {
         if (!flow.tasks.isEmpty() && flow.running < threadsPerClient) {
-
             flow.turn = ++turns;
             ready.add(flow);
         }

@@ -1,55 +1,76 @@
 package io.metastore.server.scheduler;
 
 import io.netty.channel.Channel;
-import io.netty.util.concurrent.Future;
+import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
- * Keeps a storm of TLS handshakes from delaying the requests of connected clients.
- *
- * @param turns has one thread for each concurrent handshake; client addresses take turns
- * @param verifiers run certificate checks and the TLS engine's other tasks, off the event loops
- * @param concurrent the number of handshakes that one address can run at once
+ * Shares the event loops between TLS handshakes and connected clients, and the handshakes' time between client addresses.
+ * Thread-safe.
  */
-public record Handshakes(FairLane turns, Executor verifiers, int concurrent) {
-    /** After the work of this side, a turn waits this long for the client. A distant one must not keep others waiting. */
-    private static final long CLIENT_MILLIS = 3;
+public final class Handshakes {
+    private final FairLane verifiers;
+    private final LongSupplier nanoTime;
+    private final Map<EventLoop, Starts> loops = new ConcurrentHashMap<>();
 
-    private static final long MAX_PAUSE_NANOS = 20_000_000;
-
-    /** Returns a handler for one listening socket. */
-    public SlowStart newSlowStart() {
-        return new SlowStart(concurrent, System::nanoTime, LockSupport::parkNanos);
+    /** @param verifiers run certificate checks and the TLS engine's other tasks, off the event loops */
+    public Handshakes(FairLane verifiers, LongSupplier nanoTime) {
+        this.verifiers = verifiers;
+        this.nanoTime = nanoTime;
     }
 
-    /** Calls {@code start} on the channel's event loop when it is its turn. The result completes with the handshake. */
-    public void admit(Channel channel, Supplier<Future<?>> start) {
+    /** Calls {@code start} in the channel's turn, with the executor for its costly steps. Both run on its event loop. */
+    public void admit(Channel channel, Consumer<Executor> start) {
         Object client = channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getAddress() : this;
-        turns.execute(client, () -> {
-            try {
-                long began = System.nanoTime();
-                Future<?> handshake = channel.eventLoop().submit(start::get).get();
-                // The certificate checks of earlier handshakes go first.
-                CompletableFuture.runAsync(() -> {}, verifiers).get();
-                long took = System.nanoTime() - began;
-                handshake.await(CLIENT_MILLIS);
-                if (turns.queued() > 0) {
-                    // The busier the cores, the longer the turn took, and the more time the connected clients get.
-                    TimeUnit.NANOSECONDS.sleep(Math.min(took, MAX_PAUSE_NANOS));
-                }
-            } catch (ExecutionException | CancellationException | RejectedExecutionException closing) {
-                channel.close();
-            } catch (InterruptedException closing) {
-                Thread.currentThread().interrupt();
+        loops.computeIfAbsent(channel.eventLoop(), Starts::new)
+                .add(client, () -> start.accept(verifiers.executorOf(client)));
+    }
+
+    /** The handshakes that wait for one event loop, and confined to it. */
+    private final class Starts {
+        private final EventLoop loop;
+        private final RoundRobin<Runnable> waiting = new RoundRobin<>();
+        private boolean scheduled;
+
+        Starts(EventLoop loop) {
+            this.loop = loop;
+        }
+
+        void add(Object client, Runnable start) {
+            waiting.add(client, start);
+            schedule();
+        }
+
+        private void schedule() {
+            if (!scheduled && !waiting.isEmpty()) {
+                scheduled = true;
+                long since = nanoTime.getAsLong();
+                // Unlike a plain task, a scheduled one lets the loop poll its sockets between turns.
+                var unused = loop.schedule(() -> runTurn(since), 0, TimeUnit.NANOSECONDS);
             }
-        });
+        }
+
+        /** Starts handshakes for as long as the loop's other work has just taken, and at least one. */
+        private void runTurn(long since) {
+            long now = nanoTime.getAsLong();
+            long end = now + (now - since);
+            try {
+                for (Runnable start = waiting.poll(); start != null; start = waiting.poll()) {
+                    start.run();
+                    if (nanoTime.getAsLong() - end >= 0) {
+                        return;
+                    }
+                }
+            } finally {
+                scheduled = false;
+                schedule();
+            }
+        }
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A connection starts FRESH. With TLS it passes QUEUED, SECURING (handshake), CHECKING (name lookups)
  * and SECURED. At DECIDED this handler is removed. A protocol that the socket does not serve is
  * REFUSED: the connection is closed and further input ignored.
- * <p>FRESH, CHECKING and SECURED have a timeout, and SECURING has the handshake timeout.
+ * <p>FRESH, QUEUED, CHECKING and SECURED have a timeout, and SECURING has the handshake timeout.
  * Confined to the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
@@ -153,7 +153,6 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             reject(context, "TLS is not served here");
             return;
         }
-        stopDeadline();
         Handshakes handshakes = offer.handshakes();
         if (handshakes == null) {
             handshake(context, tls.newHandler(context.channel(), received));
@@ -161,24 +160,24 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         }
         state = State.QUEUED;
         context.channel().config().setAutoRead(false);
-        handshakes.admit(context.channel(), () -> {
-            if (context.isRemoved()) {
-                return context.newSucceededFuture();
+        handshakes.admit(context.channel(), verifiers -> {
+            if (context.isRemoved() || !context.channel().isActive()) {
+                return;
             }
             try {
-                SslHandler handler = tls.newHandler(context.channel(), received, handshakes.verifiers());
+                SslHandler handler = tls.newHandler(context.channel(), received, verifiers);
                 context.channel().config().setAutoRead(true);
                 handshake(context, handler);
                 context.pipeline().fireChannelReadComplete(); // flushes the response
-                return handler.handshakeFuture();
             } catch (RuntimeException failure) {
                 ServingFailures.connectionFailed(failure);
-                return context.close();
+                context.close();
             }
         });
     }
 
     private void handshake(ChannelHandlerContext context, SslHandler handler) {
+        stopDeadline();
         state = State.SECURING;
         context.pipeline().addBefore(context.name(), "tls", handler);
         ByteBuf handshake = received;

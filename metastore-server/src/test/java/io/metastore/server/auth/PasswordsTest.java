@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
+import io.metastore.server.scheduler.FairLane;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,11 +98,31 @@ class PasswordsTest {
     @Test
     void unknownUserAlsoCostsAPasswordComparison() {
         Queue<Runnable> slow = new ArrayDeque<>();
-        CompletableFuture<Boolean> unknownUser = new Passwords(BCRYPT_COST, slow::add).matchesNobody("secret");
+        CompletableFuture<Boolean> unknownUser =
+                new Passwords(BCRYPT_COST, slow::add).matches("secret", ByteString.EMPTY);
 
         assertThat(slow).hasSize(1);
         slow.remove().run();
         assertThat(unknownUser.join()).isFalse();
+    }
+
+    @Test
+    void loginOvertakesAnotherClientsGuessesAndAbandonedOnesAreSkipped() {
+        Queue<Runnable> workers = new ArrayDeque<>();
+        Passwords fair =
+                new Passwords(BCRYPT_COST, new FairLane(workers::add, 1, 1, new AtomicLong()::incrementAndGet));
+        List<String> order = new ArrayList<>();
+        List<CompletableFuture<Boolean>> guesses = new ArrayList<>();
+        for (int i = 0; i < 200; i++) {
+            guesses.add(fair.matches("wrong" + i, ByteString.EMPTY, "guesser", () -> order.add("guess")));
+        }
+        var login = fair.matches("right", ByteString.copyFromUtf8(hashOf("right")), "user", () -> !order.add("login"));
+
+        workers.remove().run();
+
+        assertThat(login).isCompletedWithValue(true);
+        assertThat(order.indexOf("login")).isEqualTo(1);
+        assertThat(guesses).allMatch(CompletableFuture::isCompletedExceptionally);
     }
 
     @Test

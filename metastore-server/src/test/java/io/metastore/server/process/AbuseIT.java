@@ -266,8 +266,7 @@ class AbuseIT {
             for (int i = 0; i < times; i++) {
                 logins.add(AuthGrpc.newFutureStub(channel).authenticate(login(WRONG_PASSWORD + i)));
             }
-            // If too many logins are queued, the member returns "too many requests", which etcd sends as UNKNOWN.
-            assertThat(codesOf(logins)).contains(Code.INVALID_ARGUMENT).isSubsetOf(Code.INVALID_ARGUMENT, Code.UNKNOWN);
+            assertThat(codesOf(logins)).containsOnly(Code.INVALID_ARGUMENT);
         });
         String forged = credentials.get(TOKEN).replaceFirst("[^.]{20}$", "A".repeat(20));
         assertServesDuring(10_000, "forged tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(forged)));

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Test;
 
 class ReadLaneTest {
@@ -37,7 +38,7 @@ class ReadLaneTest {
             ReadLane lanes = null;
             for (ReadLimit limit :
                     List.of(ReadLimit.NONE, new ReadLimit(Long.MAX_VALUE, 100_000), new ReadLimit(10_000, 10_000))) {
-                lanes = new ReadLane(new FairLane(workers::add, 1, 1, () -> 0), limit, lanes);
+                lanes = new ReadLane(new FairLane(workers::add, 1, 1, () -> 0), null, limit, lanes);
             }
             RangeRequest point = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("k0"))
@@ -53,7 +54,7 @@ class ReadLaneTest {
             for (RangeRequest request : List.of(list, scan, point)) {
                 lanes.submit("one", new ReadLane.Read() {
                     @Override
-                    public void runIn(ReadLane lane) {
+                    public void runIn(ReadLane lane, LongConsumer pause) {
                         counts.put(
                                 request,
                                 lane.limit()

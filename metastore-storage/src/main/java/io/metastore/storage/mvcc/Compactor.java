@@ -34,6 +34,8 @@ public final class Compactor implements AutoCloseable {
      */
     private static final long MIN_ERASED_FOR_FLUSH = 20_000;
 
+    private static final long STOP_CHECK_MILLIS = 100;
+
     private final StoreState store;
     private final Hashes hashes;
     private volatile CompactionObserver observer = CompactionObserver.NONE;
@@ -180,6 +182,10 @@ public final class Compactor implements AutoCloseable {
             return true; // a snapshot restore made the job obsolete
         }
         KvHash hash = job.hashed() ? hashBefore(job) : null;
+        if (!awaitReads(job)) {
+            return false;
+        }
+        store.pins().discardBelow(job.to());
         long start = System.nanoTime();
         boolean isDone = slice(erasure);
         while (!isDone) {
@@ -218,8 +224,23 @@ public final class Compactor implements AutoCloseable {
 
     /** Computes the compaction's hash, which needs the records that are about to be erased. */
     private KvHash hashBefore(Job job) {
-        KvHasher hasher = new KvHasher(store, ReadTxn.begin(store), job.from(), job.to());
+        KvHasher hasher = new KvHasher(ReadTxn.begin(store), job.from(), job.to());
         return new KvHash(hasher.hashCompaction(), job.from(), job.to());
+    }
+
+    /** Waits for the long reads that began before the compaction. Returns false if the job must stop. */
+    private boolean awaitReads(Job job) {
+        try {
+            while (!store.pins().awaitReads(job.to(), STOP_CHECK_MILLIS)) {
+                if (!pause(job)) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
     }
 
     /** Waits between slices. Returns false if the job must stop. */

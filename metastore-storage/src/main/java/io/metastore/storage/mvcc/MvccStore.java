@@ -39,7 +39,7 @@ public final class MvccStore implements AutoCloseable {
     private final WriteTxn writer;
 
     private MvccStore(KvEngine engine, MvccConfig config) {
-        this.state = new StoreState(engine, config, operations::ranges);
+        this.state = new StoreState(engine, config);
         this.size = new DbSize(state.size());
         this.hashes = new Hashes(state);
         this.compactor = new Compactor(state, hashes);

@@ -3,6 +3,7 @@ package io.metastore.storage.mvcc;
 import io.metastore.storage.mvcc.internal.txn.PublishedView;
 import io.metastore.storage.mvcc.internal.txn.RangeReader;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,7 @@ final class PublishedReads implements ReadView {
     private final PublishedView view;
     private final ResponseHeap heap;
     private long responseBytes;
+    private long heldBytes;
     private long workBytes;
     private ReadLimit limit = ReadLimit.NONE;
 
@@ -21,12 +23,17 @@ final class PublishedReads implements ReadView {
         this.view = new PublishedView(txn, txn.revision());
     }
 
-    PublishedReads within(ReadLimit lower) {
+    PublishedReads within(ReadLimit lower, LongConsumer betweenSlices) {
         limit = lower;
         txn.onWork(bytes -> {
+            long before = workBytes;
             workBytes += bytes;
             if (workBytes > lower.workBytes()) {
                 throw new ReadLimit.Exceeded();
+            }
+            if (workBytes / ReadLimit.SLICE_BYTES > before / ReadLimit.SLICE_BYTES) {
+                txn.pin();
+                betweenSlices.accept(heldBytes + bytes);
             }
         });
         return this;
@@ -37,6 +44,7 @@ final class PublishedReads implements ReadView {
             throw new ReadLimit.Exceeded();
         }
         heap.readerHolds(bytes);
+        heldBytes = bytes;
     }
 
     @Override

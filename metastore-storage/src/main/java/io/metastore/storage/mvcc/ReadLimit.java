@@ -1,6 +1,7 @@
 package io.metastore.storage.mvcc;
 
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 
 /**
  * Aborts a read that turns out to be costly, so that the caller can run it again where it delays no cheap one.
@@ -10,6 +11,9 @@ import java.util.function.Function;
  */
 public record ReadLimit(long workBytes, long heapBytes) {
     public static final ReadLimit NONE = new ReadLimit(Long.MAX_VALUE, Long.MAX_VALUE);
+
+    /** The work of one slice of a read, which takes about a millisecond. */
+    public static final long SLICE_BYTES = 512 << 10;
 
     /** The read needs a higher limit. It had no effect. */
     public static final class Exceeded extends RuntimeException {
@@ -22,13 +26,28 @@ public record ReadLimit(long workBytes, long heapBytes) {
 
     /** Like {@link MvccStore#range}, within this limit. */
     public RangeResult range(MvccStore store, RangeQuery query) {
-        RangeResult result = read(store, view -> view.range(query));
+        return range(store, query, heldBytes -> {});
+    }
+
+    /** Like {@link #range(MvccStore, RangeQuery)}, in {@linkplain #read(MvccStore, Function, LongConsumer) slices}. */
+    public RangeResult range(MvccStore store, RangeQuery query, LongConsumer betweenSlices) {
+        RangeResult result = read(store, view -> view.range(query), betweenSlices);
         store.operations().ranges.increment();
         return result;
     }
 
     /** Like {@link MvccStore#read}, within this limit. */
     public <T> T read(MvccStore store, Function<ReadView, T> reads) {
-        return store.read(view -> reads.apply(((PublishedReads) view).within(this)));
+        return read(store, reads, heldBytes -> {});
+    }
+
+    /**
+     * Like {@link #read(MvccStore, Function)}, in slices that all see one revision. A compaction erases nothing until the read
+     * has completed.
+     *
+     * @param betweenSlices receives the heap that the read holds; it may block to pause the read, or throw to stop it
+     */
+    public <T> T read(MvccStore store, Function<ReadView, T> reads, LongConsumer betweenSlices) {
+        return store.read(view -> reads.apply(((PublishedReads) view).within(this, betweenSlices)));
     }
 }

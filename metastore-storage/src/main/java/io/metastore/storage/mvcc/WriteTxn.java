@@ -605,6 +605,9 @@ public final class WriteTxn implements ReadView {
                 before == null || (before.isTombstone() && before.modRevision() < store.compactedRevision())
                         ? null
                         : before.record();
+        if (before != null && superseded == null) {
+            store.pins().discardBelow(before.modRevision());
+        }
         RecordHeader record = new RecordHeader(
                 lastRevision + 1,
                 sub++,

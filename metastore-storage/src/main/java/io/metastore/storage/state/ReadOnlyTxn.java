@@ -9,6 +9,7 @@ import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.mvcc.ReadLimit;
 import io.metastore.storage.mvcc.ReadView;
+import java.util.function.LongConsumer;
 
 /**
  * Evaluates a read-only transaction without the Raft log. All compares and ranges read one
@@ -29,8 +30,14 @@ public final class ReadOnlyTxn {
 
     /** Like {@link #evaluate(TxnRequest, MvccStore)}, within a limit. */
     public static Outcome.Applied evaluate(TxnRequest txn, MvccStore store, ReadLimit limit) {
+        return evaluate(txn, store, limit, heldBytes -> {});
+    }
+
+    /** Like {@link #evaluate(TxnRequest, MvccStore, ReadLimit)}, in slices; see {@link ReadLimit}. */
+    public static Outcome.Applied evaluate(
+            TxnRequest txn, MvccStore store, ReadLimit limit, LongConsumer betweenSlices) {
         assert TxnKind.isReadOnly(txn) : "write operation in a read-only transaction";
-        return limit.read(store, view -> evaluate(txn, view, store.compactedRevision()));
+        return limit.read(store, view -> evaluate(txn, view, store.compactedRevision()), betweenSlices);
     }
 
     private static Outcome.Applied evaluate(TxnRequest txn, ReadView view, long compactedRevision) {

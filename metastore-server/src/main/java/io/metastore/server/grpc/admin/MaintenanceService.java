@@ -40,7 +40,6 @@ import io.metastore.server.grpc.wire.UnaryResponse;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
-import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.DiskSpaceException;
@@ -253,9 +252,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         String version = storageVersion();
         ServerCallStreamObserver<SnapshotResponse> call = (ServerCallStreamObserver<SnapshotResponse>) client;
         SnapshotDigest digest = new SnapshotDigest(readers, state::appliedIndex);
-        Pacer pacer = new Pacer(
-                () -> state.appliedIndex() + state.store().operations().ranges());
-        new SnapshotStream(() -> state.backup(version), version, admin, call, digest, pacer, isOverNetwork()).start();
+        new SnapshotStream(() -> state.backup(version), version, admin, call, digest, isOverNetwork()).start();
     }
 
     /**

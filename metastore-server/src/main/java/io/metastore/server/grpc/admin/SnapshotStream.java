@@ -7,7 +7,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.SnapshotResponse;
 import io.metastore.server.grpc.wire.GrpcErrors;
 import io.metastore.storage.backup.Backup;
-import io.metastore.storage.internal.Pacer;
 import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -50,7 +49,6 @@ final class SnapshotStream {
     private final ServerCallStreamObserver<SnapshotResponse> client;
     private final boolean transportCopies;
     private final SnapshotDigest digest;
-    private final Pacer pacer;
 
     // Owned by the running step.
     private @Nullable Backup backup;
@@ -82,14 +80,12 @@ final class SnapshotStream {
             Executor admin,
             ServerCallStreamObserver<SnapshotResponse> client,
             SnapshotDigest digest,
-            Pacer pacer,
             boolean transportCopies) {
         this.source = source;
         this.version = version;
         this.admin = admin;
         this.client = client;
         this.digest = digest;
-        this.pacer = pacer;
         this.transportCopies = transportCopies;
     }
 
@@ -187,7 +183,6 @@ final class SnapshotStream {
                 cancelled();
                 return false;
             }
-            pacer.pace();
         }
         return left == 0;
     }

@@ -1,5 +1,6 @@
 package io.metastore.server.grpc.auth;
 
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthDisableRequest;
@@ -93,8 +94,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         String name = request.getName();
         String password = Passwords.beginning(request.getPassword());
         InetAddress from = Credentials.current().address();
+        Context call = Context.current();
         readBarrier()
-                .thenCompose(now -> logins.logIn(from, name, password))
+                .thenCompose(now -> logins.logIn(from, name, password, call))
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 

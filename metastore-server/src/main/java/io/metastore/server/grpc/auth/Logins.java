@@ -1,6 +1,8 @@
 package io.metastore.server.grpc.auth;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Context;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthenticateResponse;
 import io.metastore.api.rpc.User;
@@ -12,6 +14,7 @@ import io.metastore.storage.state.Outcome;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -30,15 +33,8 @@ final class Logins {
      * must retry.
      */
     private static final int MAX_LOGIN_ATTEMPTS = 10;
-    /**
-     * The maximum number of logins waiting for another login's password check.
-     */
-    private static final int MAX_COALESCED_LOGINS = 10_000;
-    /**
-     * Logins with longer names do not share a password check, because each of many waiters would
-     * retain its name.
-     */
-    private static final int MAX_COALESCED_NAME_LENGTH = 1_000;
+    /** Bounds the logins that wait for a password check. Each counts 1 KiB and its name. */
+    private static final int MAX_WAITING_BYTES = 10 << 20;
     /**
      * An unauthenticated client can send a 1 MiB name.
      */
@@ -52,7 +48,10 @@ final class Logins {
      */
     private final Map<Guess, CompletableFuture<Boolean>> comparing = new ConcurrentHashMap<>();
 
-    private final Semaphore coalescedLogins = new Semaphore(MAX_COALESCED_LOGINS);
+    private final Semaphore waitingBytes = new Semaphore(MAX_WAITING_BYTES);
+
+    /** The unit of fairness. It includes the name, because all clients behind a proxy have one address. */
+    private record Client(@Nullable InetAddress address, String name) {}
 
     Logins(AuthService.Parts parts) {
         this.parts = parts;
@@ -63,20 +62,22 @@ final class Logins {
      * @param from the client's address; null for a non-network client
      * @param password the password's {@link Passwords#beginning}, which is retained while the login
      * waits
+     * @param call its cancellation drops a check that has not started
      */
-    CompletableFuture<AuthenticateResponse> logIn(@Nullable InetAddress from, String name, String password) {
+    CompletableFuture<AuthenticateResponse> logIn(
+            @Nullable InetAddress from, String name, String password, Context call) {
         Guess guess = new Guess(name, password, parts.access().state().revision());
         return switch (parts.backoff().judge(from, guess)) {
-            case COMPARE -> logIn(from, name, password, MAX_LOGIN_ATTEMPTS);
+            case COMPARE -> logIn(from, name, password, call, MAX_LOGIN_ATTEMPTS);
             case WRONG_AGAIN -> CompletableFuture.failedFuture(EtcdError.AUTH_FAILED.exception());
             case TOO_SOON -> CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         };
     }
 
     private CompletableFuture<AuthenticateResponse> logIn(
-            @Nullable InetAddress from, String name, String password, int attempts) {
+            @Nullable InetAddress from, String name, String password, Context call, int attempts) {
         AuthState auth = parts.access().state();
-        return checkPassword(name, password, auth).thenCompose(right -> {
+        return checkPassword(from, name, password, auth, call).thenCompose(right -> {
             if (!right) {
                 parts.backoff().wrong(from, new Guess(name, password, auth.revision()));
                 LOG.warn(
@@ -90,13 +91,14 @@ final class Logins {
                 }
                 // The password may have been changed while it was compared with the old hash.
                 return attempts > 1
-                        ? logIn(from, name, password, attempts - 1)
+                        ? logIn(from, name, password, call, attempts - 1)
                         : CompletableFuture.failedFuture(EtcdError.AUTH_OLD_REVISION.exception());
             });
         });
     }
 
-    private CompletableFuture<Boolean> checkPassword(String name, String password, AuthState auth) {
+    private CompletableFuture<Boolean> checkPassword(
+            @Nullable InetAddress from, String name, String password, AuthState auth, Context call) {
         if (!auth.enabled()) {
             return CompletableFuture.failedFuture(EtcdError.AUTH_NOT_ENABLED.exception());
         }
@@ -104,29 +106,36 @@ final class Logins {
         if (user.isPresent() && user.get().getOptions().getNoPassword()) {
             return CompletableFuture.failedFuture(EtcdError.NO_PASSWORD_USER.exception());
         }
-        Guess guess = new Guess(name, password, auth.revision());
+        int bytes = 1024 + name.length();
+        if (!waitingBytes.tryAcquire(bytes)) {
+            return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+        }
+        ByteString hash = user.map(User::getPassword).orElse(ByteString.EMPTY);
+        return compare(new Client(from, name), new Guess(name, password, auth.revision()), hash, call)
+                .whenComplete((right, failure) -> waitingBytes.release(bytes));
+    }
+
+    private CompletableFuture<Boolean> compare(Client client, Guess guess, ByteString hash, Context call) {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
         CompletableFuture<Boolean> inFlight = comparing.putIfAbsent(guess, result);
         if (inFlight != null) {
-            return name.length() <= MAX_COALESCED_NAME_LENGTH && coalescedLogins.tryAcquire()
-                    ? inFlight.whenComplete((right, failure) -> coalescedLogins.release())
-                    : CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+            // The login that began the shared check may have been cancelled.
+            return inFlight.exceptionallyCompose(
+                    failure -> failure.getCause() instanceof CancellationException && !call.isCancelled()
+                            ? compare(client, guess, hash, call)
+                            : CompletableFuture.failedFuture(failure));
         }
-        compare(user, password).whenComplete((right, failure) -> {
-            comparing.remove(guess);
-            if (failure == null) {
-                result.complete(right);
-            } else {
-                result.completeExceptionally(failure);
-            }
-        });
+        parts.passwords()
+                .matches(guess.password(), hash, client, call::isCancelled)
+                .whenComplete((right, failure) -> {
+                    comparing.remove(guess);
+                    if (failure == null) {
+                        result.complete(right);
+                    } else {
+                        result.completeExceptionally(failure);
+                    }
+                });
         return result;
-    }
-
-    private CompletableFuture<Boolean> compare(Optional<User> user, String password) {
-        return user.isEmpty()
-                ? parts.passwords().matchesNobody(password)
-                : parts.passwords().matches(password, user.get().getPassword());
     }
 
     private CompletableFuture<AuthenticateResponse> issue(String user, AuthState auth) {

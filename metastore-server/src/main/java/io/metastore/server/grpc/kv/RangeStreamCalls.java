@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +61,7 @@ public final class RangeStreamCalls {
 
     private final MvccStore store;
     private final ReadGate gate;
-    private final Executor readers;
+    private final Function<Object, Executor> lane;
     private final ResponseHeaders headers;
     private final Access access;
     private final CallChecks checks;
@@ -72,6 +73,7 @@ public final class RangeStreamCalls {
     private final @Nullable Auditor audit;
 
     /**
+     * @param lane returns the executor for the reads of a client
      * @param targetBytes the target chunk size; chunks are between half and twice this size
      * @param budget memory for outbound chunks; a stream waits for it before its first read
      * @param audit null if auditing is disabled
@@ -79,7 +81,7 @@ public final class RangeStreamCalls {
     public RangeStreamCalls(
             MvccStore store,
             ReadGate gate,
-            Executor readers,
+            Function<Object, Executor> lane,
             ResponseHeaders headers,
             Access access,
             CallChecks checks,
@@ -93,7 +95,7 @@ public final class RangeStreamCalls {
         this.audit = audit;
         this.store = store;
         this.gate = gate;
-        this.readers = readers;
+        this.lane = lane;
         this.headers = headers;
         this.access = access;
         this.checks = checks;
@@ -124,6 +126,7 @@ public final class RangeStreamCalls {
     private final class Stream extends ServerCall.Listener<Request<RangeRequest>> implements Runnable {
         private final ServerCall<Request<RangeRequest>, EncodedResponse> call;
         private final Metadata metadata;
+        private final Executor readers;
         private final long start;
         private final @Nullable CallRecord record;
         private @Nullable Request<RangeRequest> request;
@@ -155,6 +158,7 @@ public final class RangeStreamCalls {
             this.record = record;
             this.call = call;
             this.metadata = metadata;
+            this.readers = lane.apply(UnaryCalls.clientOf(call, metadata));
         }
 
         @Override

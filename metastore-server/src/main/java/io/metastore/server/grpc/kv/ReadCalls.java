@@ -1,5 +1,6 @@
 package io.metastore.server.grpc.kv;
 
+import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,6 +101,7 @@ public final class ReadCalls {
         private boolean finished;
         private ReadLane lane = readers;
         private long queuedNanos;
+        private long sliceNanos;
 
         /** Null if auth is disabled. */
         private @Nullable Caller caller;
@@ -110,7 +113,7 @@ public final class ReadCalls {
         /** Returns null if the read could block or take long. */
         abstract @Nullable EncodedResponse readIfHot(boolean authenticated);
 
-        abstract EncodedResponse read(ReadLimit limit);
+        abstract EncodedResponse read(ReadLimit limit, LongConsumer betweenSlices);
 
         abstract @Nullable EtcdError refusal(CommandAccess permit);
 
@@ -138,14 +141,14 @@ public final class ReadCalls {
         }
 
         @Override
-        public void runIn(ReadLane current) {
+        public void runIn(ReadLane current, LongConsumer pause) {
             if (answer.call().isCancelled()) {
                 end(false);
                 return;
             }
             lane = current;
             try {
-                reply(timedRead());
+                reply(timedRead(pause));
             } catch (ReadLimit.Exceeded costly) {
                 throw costly;
             } catch (RuntimeException failure) {
@@ -153,15 +156,30 @@ public final class ReadCalls {
             }
         }
 
-        private EncodedResponse timedRead() {
-            long start = System.nanoTime();
-            answer.timer().queued(start - queuedNanos);
+        private EncodedResponse timedRead(LongConsumer pause) {
+            startSlice();
             try {
-                return read(lane.limit());
+                return read(lane.limit(), heldBytes -> {
+                    endSlice();
+                    pause.accept(heldBytes);
+                    startSlice();
+                    if (answer.call().isCancelled()) {
+                        throw Status.CANCELLED.asRuntimeException();
+                    }
+                });
             } finally {
-                queuedNanos = System.nanoTime();
-                answer.timer().read(queuedNanos - start);
+                endSlice();
             }
+        }
+
+        private void startSlice() {
+            sliceNanos = System.nanoTime();
+            answer.timer().queued(sliceNanos - queuedNanos);
+        }
+
+        private void endSlice() {
+            queuedNanos = System.nanoTime();
+            answer.timer().read(queuedNanos - sliceNanos);
         }
 
         @Override
@@ -237,8 +255,8 @@ public final class ReadCalls {
         }
 
         @Override
-        EncodedResponse read(ReadLimit limit) {
-            return encode(limit.range(store, query));
+        EncodedResponse read(ReadLimit limit, LongConsumer betweenSlices) {
+            return encode(limit.range(store, query, betweenSlices));
         }
 
         private EncodedResponse encode(RangeResult result) {
@@ -285,8 +303,8 @@ public final class ReadCalls {
         }
 
         @Override
-        EncodedResponse read(ReadLimit limit) {
-            Outcome.Applied outcome = ReadOnlyTxn.evaluate(request, store, limit);
+        EncodedResponse read(ReadLimit limit, LongConsumer betweenSlices) {
+            Outcome.Applied outcome = ReadOnlyTxn.evaluate(request, store, limit, betweenSlices);
             return EncodedResponse.at(outcome.revision(), headers, outcome.body());
         }
 

@@ -117,10 +117,8 @@ public final class UnaryCalls {
             return deadline;
         }
 
-        /** The unit of fairness: the connection, which for a gateway call is named by a header. */
         Object client() {
-            ClientConnection connection = call.getAttributes().get(ClientConnection.KEY);
-            return connection != null ? connection : origin().remote();
+            return clientOf(call, headers);
         }
 
         Credentials credentials() {
@@ -269,6 +267,14 @@ public final class UnaryCalls {
         public long requestBytes() {
             return request.bytes();
         }
+    }
+
+    /** The unit of fairness: the connection, which for a gateway call is named by a header. */
+    static Object clientOf(ServerCall<?, ?> call, Metadata headers) {
+        ClientConnection connection = call.getAttributes().get(ClientConnection.KEY);
+        return connection != null
+                ? connection
+                : CallOrigin.of(call.getAttributes(), headers).remote();
     }
 
     /**

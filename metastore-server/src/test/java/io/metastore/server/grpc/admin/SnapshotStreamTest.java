@@ -30,7 +30,6 @@ import io.metastore.server.process.Eventually;
 import io.metastore.storage.backup.SnapshotStatus;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.MemoryEngine;
-import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
@@ -298,7 +297,6 @@ class SnapshotStreamTest {
                                             Runnable::run,
                                             call,
                                             digest,
-                                            new Pacer(state::appliedIndex),
                                             transportCopies)
                                     .start();
                         }

@@ -50,7 +50,7 @@ class RangeStreamCallsTest {
         return new RangeStreamCalls(
                 state.store(),
                 new ReadGate(null),
-                Runnable::run,
+                client -> Runnable::run,
                 new ResponseHeaders(11, 22, () -> 1),
                 new Access(state.auth(), new NoTokens(), connection -> null),
                 new CallChecks(() -> false, leader, 1 << 20),

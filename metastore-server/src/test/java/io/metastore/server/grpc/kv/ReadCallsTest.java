@@ -73,7 +73,7 @@ class ReadCallsTest {
     private final ReadCalls reads = new ReadCalls(
             state.store(),
             new ReadGate(null),
-            new ReadLane(new FairLane(task -> readers.add(task), 8, 8, () -> 0), ReadLimit.NONE, null),
+            new ReadLane(new FairLane(task -> readers.add(task), 8, 8, () -> 0), null, ReadLimit.NONE, null),
             new ResponseHeaders(11, 22, () -> 1),
             new Access(state.auth(), new NoTokens(), connection -> this.user),
             new RequestMetrics(new Metrics()));
@@ -82,6 +82,7 @@ class ReadCallsTest {
         private final MethodDescriptor<Request<Q>, EncodedResponse> method;
         private final List<Status> closeStatuses = new ArrayList<>();
         private ServerCall.Listener<Request<Q>> listener;
+        private int checksUntilCancelled = Integer.MAX_VALUE;
 
         Call(MethodDescriptor<Request<Q>, EncodedResponse> method) {
             this.method = method;
@@ -103,7 +104,7 @@ class ReadCallsTest {
 
         @Override
         public boolean isCancelled() {
-            return false;
+            return checksUntilCancelled-- <= 0;
         }
 
         @Override
@@ -162,6 +163,35 @@ class ReadCallsTest {
         assertThat(waiting.closeStatuses).containsExactly(Status.OK);
         waiting.listener.onComplete();
         assertThat(budget.held()).isZero();
+    }
+
+    @Test
+    void runningScanStopsWhenItsCallIsCancelled() {
+        for (int i = 0; i < 5000; i++) {
+            state.apply(
+                            new Command.Put(PutRequest.newBuilder()
+                                    .setKey(copyFromUtf8("k" + i))
+                                    .build()),
+                            1,
+                            1)
+                    .orThrow();
+        }
+        state.commit(1, 1);
+        RangeRequest scan = RangeRequest.newBuilder()
+                .setKey(copyFromUtf8("k"))
+                .setRangeEnd(copyFromUtf8("l"))
+                .setMinModRevision(Long.MAX_VALUE)
+                .setSerializable(true)
+                .build();
+        var cancelled = sendRequest(KVGrpc.getRangeMethod(), reads::range, scan);
+        var wanted = sendRequest(KVGrpc.getRangeMethod(), reads::range, scan);
+        cancelled.checksUntilCancelled = 2;
+
+        runReaders();
+
+        assertThat(cancelled.closeStatuses).isEmpty();
+        assertThat(wanted.closeStatuses).containsExactly(Status.OK);
+        assertThat(state.store().operations().ranges()).as("completed ranges").isEqualTo(1);
     }
 
     private void runReaders() {

@@ -47,7 +47,7 @@ public final class Hashes {
         return ReadTxn.run(store, txn -> {
             txn.requireReadable(revision);
             txn.requireReadable(compactRevision);
-            return new KvHasher(store, txn, compactRevision, revision).hashLive();
+            return new KvHasher(txn, compactRevision, revision).hashLive();
         });
     }
 
@@ -58,7 +58,7 @@ public final class Hashes {
 
     private KvHasher hasher(ReadTxn txn, long revision) {
         txn.dependOn(txn.compactedRevision()); // any compaction changes the hash
-        return new KvHasher(store, txn, txn.compactedRevision(), revision);
+        return new KvHasher(txn, txn.compactedRevision(), revision);
     }
 
     public void put(KvHash hash) {

@@ -4,7 +4,6 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.EngineSnapshot;
-import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.RevisionBump;
@@ -13,7 +12,6 @@ import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import io.metastore.storage.mvcc.internal.txn.CommittedRows;
 import io.metastore.storage.mvcc.internal.txn.PublishedView;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
-import io.metastore.storage.mvcc.internal.txn.StoreState;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -33,11 +31,7 @@ public final class KvHasher {
     private static final byte[] SEED = "key".getBytes(StandardCharsets.US_ASCII);
     private static final int MIN_SET_BYTES = 64 << 10;
 
-    private static final int RECORDS_PER_PACE = 32;
-
     private final ReadTxn txn;
-    private final Pacer pacer;
-    private int steps;
     private final long compacted;
     private final long revision;
 
@@ -45,8 +39,7 @@ public final class KvHasher {
     /** The {@link RevisionBump}, until its record is hashed. */
     private long pendingBump;
 
-    public KvHasher(StoreState store, ReadTxn txn, long compacted, long revision) {
-        this.pacer = new Pacer(store::activity);
+    public KvHasher(ReadTxn txn, long compacted, long revision) {
         this.txn = txn;
 
         this.compacted = compacted;
@@ -157,9 +150,6 @@ public final class KvHasher {
     }
 
     private boolean advance(HistoryCursor cursor) {
-        if (++steps % RECORDS_PER_PACE == 0) {
-            pacer.pace();
-        }
         return cursor.next() && !txn.isReplaced();
     }
 

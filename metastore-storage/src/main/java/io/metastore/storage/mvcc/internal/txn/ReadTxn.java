@@ -36,6 +36,7 @@ public final class ReadTxn {
     private final KeyCounts counts;
     private final ReadCaches caches;
     private long oldestNeeded;
+    private boolean pinned;
     private LongConsumer work = bytes -> {};
 
     private ReadTxn(StoreState state, int epoch) {
@@ -72,6 +73,10 @@ public final class ReadTxn {
                 // A read that races with erasing can fail in any way.
                 if (txn.isValid()) {
                     throw failure;
+                }
+            } finally {
+                if (txn.pinned) {
+                    state.pins().unpin(txn.compactedRevision);
                 }
             }
         }
@@ -112,7 +117,17 @@ public final class ReadTxn {
 
     /** Whether no compaction or restore has overtaken the reads so far. */
     public boolean isValid() {
-        return state.compactedRevision() <= oldestNeeded && !isReplaced();
+        boolean isIntact = state.compactedRevision() <= oldestNeeded
+                || (pinned && state.pins().oldestIntact() <= oldestNeeded);
+        return isIntact && !isReplaced();
+    }
+
+    /** Keeps later compactions from erasing history until {@link #run}, which must have begun this transaction, returns. */
+    public void pin() {
+        if (!pinned) {
+            pinned = true;
+            state.pins().pin(compactedRevision);
+        }
     }
 
     /** Whether a restore has begun since the transaction began. */

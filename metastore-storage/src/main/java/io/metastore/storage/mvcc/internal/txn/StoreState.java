@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +33,7 @@ public final class StoreState {
     private final KvEngine engine;
     private final MvccConfig config;
     private final History history;
-    private final LongSupplier reads;
+    private final ReadPins pins = new ReadPins();
     private final RecordCache cache;
     private final CurrentKeys keys;
     private final Staging staging;
@@ -53,8 +52,7 @@ public final class StoreState {
     /** Seqlock for snapshot restore: odd while a restore runs. Changed under the write lock. */
     private final AtomicInteger epoch = new AtomicInteger();
 
-    public StoreState(KvEngine engine, MvccConfig config, LongSupplier reads) {
-        this.reads = reads;
+    public StoreState(KvEngine engine, MvccConfig config) {
         this.engine = engine;
         this.config = config;
         this.history = new History(engine);
@@ -109,9 +107,8 @@ public final class StoreState {
         return compactedRevision;
     }
 
-    /** Grows with every read and write. */
-    public long activity() {
-        return currentRevision + reads.getAsLong();
+    public ReadPins pins() {
+        return pins;
     }
 
     public CommittedRows rows() {
@@ -276,6 +273,7 @@ public final class StoreState {
         long scheduled = Meta.SCHEDULED_COMPACTION.read(engine, NEVER_COMPACTED)[0];
         long finished = Meta.FINISHED_COMPACTION.read(engine, NEVER_COMPACTED)[0];
         compactedRevision = Math.max(scheduled, finished);
+        pins.reset(compactedRevision);
         currentRevision = Math.max(1, Math.max(history.newest(), compactedRevision));
     }
 }

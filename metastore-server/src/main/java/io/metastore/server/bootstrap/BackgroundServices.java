@@ -105,7 +105,7 @@ record BackgroundServices(
                 raft,
                 replica.peers(),
                 replica.leader(),
-                proposer::submit,
+                proposer,
                 threads.timer(),
                 new Membership.Settings(
                         replica.memberId(),

@@ -8,6 +8,7 @@ import io.metastore.raft.RaftNode;
 import io.metastore.server.config.value.HostPort;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.LeaderCalls;
+import io.metastore.server.replication.Proposer;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
@@ -25,9 +26,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,7 @@ public final class Membership {
     private final MemberStore members;
     private final RaftNode raft;
     private final PeerNetwork peers;
-    private final Function<Command, CompletableFuture<Outcome>> submit;
+    private final Proposer proposer;
     private final LeaderCalls.Method promotion;
     private final ReconfigChecks checks;
     private final ScheduledExecutorService timer;
@@ -65,13 +66,13 @@ public final class Membership {
             RaftNode raft,
             PeerNetwork peers,
             LeaderCalls leader,
-            Function<Command, CompletableFuture<Outcome>> submit,
+            Proposer proposer,
             ScheduledExecutorService timer,
             Settings settings) {
         this.members = members;
         this.raft = raft;
         this.peers = peers;
-        this.submit = submit;
+        this.proposer = proposer;
         this.checks = new ReconfigChecks(members, peers, settings.self());
         this.timer = timer;
         this.settings = settings;
@@ -132,23 +133,25 @@ public final class Membership {
 
     public CompletableFuture<Void> promote(long id) {
         boolean wasLearner = members.find(id).map(Member::learner).orElse(false);
-        long term = raft.leadership().term();
+        AtomicBoolean repeated = new AtomicBoolean();
         return promotion
-                .call(MemberQuery.newBuilder().setId(id).build().toByteArray(), settings.timeout())
-                .handle((response, failure) -> {
-                    if (failure == null) {
-                        return caughtUp();
-                    }
-                    // A previous leader may have committed this very request.
-                    boolean repeated = wasLearner
-                            && raft.latestLeadership().term() != term
-                            && causeOf(failure) instanceof EtcdException known
-                            && known.error() == EtcdError.MEMBER_NOT_LEARNER;
-                    return repeated
-                            ? caughtUp().thenCompose(done -> until(() -> raft.isCommittedVoter(id)))
-                            : CompletableFuture.<Void>failedFuture(failure);
-                })
-                .thenCompose(Function.identity());
+                .call(
+                        MemberQuery.newBuilder().setId(id).build().toByteArray(),
+                        settings.timeout(),
+                        () -> repeated.set(true))
+                .thenCompose(response -> caughtUp())
+                .exceptionallyCompose(failure -> wasLearner && repeated.get()
+                        ? unlessPromoted(id, failure)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** A repeated request is refused if its earlier attempt has committed. */
+    private CompletableFuture<Void> unlessPromoted(long id, Throwable refusal) {
+        return caughtUp()
+                .thenCompose(done ->
+                        members.find(id).filter(member -> !member.learner()).isPresent()
+                                ? until(() -> raft.isCommittedVoter(id))
+                                : CompletableFuture.failedFuture(refusal));
     }
 
     private CompletableFuture<Void> caughtUp() {
@@ -191,7 +194,9 @@ public final class Membership {
         if (refusal != null) {
             return refused(refusal);
         }
-        return committed(new Command.PromoteMember(id)).thenCompose(done -> until(() -> raft.isCommittedVoter(id)));
+        return proposer.submitOnce(new Command.PromoteMember(id))
+                .thenAccept(Outcome::orThrow)
+                .thenCompose(done -> until(() -> raft.isCommittedVoter(id)));
     }
 
     private boolean isReady(long learner) {
@@ -217,7 +222,7 @@ public final class Membership {
     }
 
     private CompletableFuture<Void> committed(Command command) {
-        return submit.apply(command).thenAccept(Outcome::orThrow);
+        return proposer.submit(command).thenAccept(Outcome::orThrow);
     }
 
     /**

@@ -39,11 +39,7 @@ public final class LeaderLeases implements LeaseAuthority {
     public CompletableFuture<LeaseTime> timeToLive(long id) {
         return call(queries, id).thenCompose(time -> {
             CompletableFuture<LeaseTime> applied = new CompletableFuture<>();
-            if (raft.leadership().ready()) {
-                applied.complete(time);
-            } else {
-                raft.reads().pass(() -> applied.complete(time), applied::completeExceptionally);
-            }
+            raft.reads().pass(() -> applied.complete(time), applied::completeExceptionally);
             return applied;
         });
     }

@@ -78,11 +78,16 @@ public final class LeaderCalls {
 
         /** The timeout does not interrupt this member's own handler, which bounds its waits itself. */
         public CompletableFuture<byte[]> call(byte[] request, Duration timeout) {
+            return call(request, timeout, () -> {});
+        }
+
+        /** Also runs {@code onRepeat} before each attempt but the first. */
+        public CompletableFuture<byte[]> call(byte[] request, Duration timeout, Runnable onRepeat) {
             if (pending.size() >= MAX_PENDING) {
                 return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
             }
             long nanos = System.nanoTime();
-            Call call = new Call(this, request, nanos + timeout.toNanos());
+            Call call = new Call(this, request, nanos + timeout.toNanos(), onRepeat);
             call.advance(leadership.get(), nanos);
             if (!call.response.isDone()) {
                 pending.add(call);
@@ -130,9 +135,11 @@ public final class LeaderCalls {
         private final Method method;
         private final byte[] request;
         private final long deadlineNanos;
+        private final Runnable onRepeat;
         private volatile @Nullable Attempt latest;
 
-        Call(Method method, byte[] request, long deadlineNanos) {
+        Call(Method method, byte[] request, long deadlineNanos, Runnable onRepeat) {
+            this.onRepeat = onRepeat;
             this.method = method;
             this.request = request;
             this.deadlineNanos = deadlineNanos;
@@ -153,6 +160,9 @@ public final class LeaderCalls {
         }
 
         private void start(Attempt attempt, Duration timeout) {
+            if (latest != null) {
+                onRepeat.run();
+            }
             latest = attempt;
             CompletableFuture<byte[]> result = attempt.target.self()
                     ? method.handle(request)

@@ -15,7 +15,7 @@ public interface OutcomeListener {
     /** Reports the execution time of the command, on the apply thread and before {@link #applied}. */
     default void executed(long nanos) {}
 
-    /** Whether the caller still waits. If not, a command that a leader change has lost is not proposed again. */
+    /** Whether the caller still waits. If not, a command that was refused or lost is not proposed again. Any thread. */
     default boolean isWaiting() {
         return true;
     }

@@ -3,6 +3,7 @@ package io.metastore.server.replication;
 import io.grpc.Status;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Levels;
 import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.EntryCommands;
@@ -22,9 +23,14 @@ public final class ProposalGate {
         this.state = state;
     }
 
-    /** Whether every member accepts a forwarded proposal that is bound to a term. */
-    boolean allowsTermBoundProposals() {
-        return ClusterLevel.of(state) >= FeatureLevel.TERM_BOUND_PROPOSALS;
+    /**
+     * Whether a proposal to this leader may be bound to a term. A new cluster assumes the highest level until its members
+     * have published their profiles.
+     */
+    boolean acceptsTermBoundProposals(long leader) {
+        Levels levels = state.members().levels();
+        return levels.level() >= FeatureLevel.TERM_BOUND_PROPOSALS
+                && levels.profile(leader).isPresent();
     }
 
     /** Returns the status that rejects a command of this encoded size, or null. */

@@ -158,12 +158,21 @@ public final class Proposer implements AutoCloseable {
     }
 
     /**
-     * Like {@link #submit(Command)}, for a leader's decision that its successor must make for itself. Fails with {@code
-     * LEADER_CHANGED} if a leader change loses the entry.
+     * Like {@link #submit(Command)}, for a leader's decision that its successor must make for itself. Instead of
+     * following the leader, the command fails without effect, with {@code LEADER_CHANGED}.
      */
     public CompletableFuture<Outcome> submitOnce(Command command) {
+        long term = raft.leadership().term();
         CompletableFuture<Outcome> future = new CompletableFuture<>();
-        submit(command, OutcomeListener.completing(future, () -> false));
+        OutcomeListener listener = OutcomeListener.completing(future, () -> {
+            Leadership now = raft.leadership();
+            return now.self() && now.term() == term;
+        });
+        if (listener.isWaiting()) {
+            submit(command, listener);
+        } else {
+            listener.failed(EtcdError.LEADER_CHANGED.exception());
+        }
         return future;
     }
 
@@ -271,8 +280,11 @@ public final class Proposer implements AutoCloseable {
             }
             if (next.isSettled()) {
                 own.remove(next); // Raft may have rejected it after its timeout
-            } else {
+            } else if (next.listeners().stream().allMatch(OutcomeListener::isWaiting)) {
                 route(next);
+            } else if (next.settle()) {
+                own.remove(next);
+                next.origin().tell(() -> proposeAgain(next));
             }
         }
     }
@@ -333,7 +345,9 @@ public final class Proposer implements AutoCloseable {
 
     private void route(CommandProposal proposal) {
         Leadership leadership = raft.leadership();
-        long term = leadership.self() || gate.allowsTermBoundProposals() ? leadership.term() : Proposal.ANY_TERM;
+        long term = leadership.self() || gate.acceptsTermBoundProposals(leadership.leaderMemberId())
+                ? leadership.term()
+                : Proposal.ANY_TERM;
         if (!leadership.hasLeader() || !own.send(proposal, term)) {
             park(proposal);
         } else if (leadership.self()) {
@@ -414,31 +428,31 @@ public final class Proposer implements AutoCloseable {
         }
     }
 
+    /** A new proposal takes over the listeners that still wait, so a late response to the lost one has no effect. */
+    private void proposeAgain(CommandProposal lost) {
+        List<Command> commands = new ArrayList<>();
+        List<OutcomeListener> listeners = new ArrayList<>();
+        for (int i = 0; i < lost.commands().size(); i++) {
+            Command command = lost.commands().get(i);
+            OutcomeListener listener = lost.listeners().get(i);
+            if (listener.isWaiting()) {
+                commands.add(command);
+                listeners.add(listener);
+            } else {
+                failures.increment();
+                metrics.failed(List.of(command), System.nanoTime() - lost.startNanos());
+                listener.failed(EtcdError.LEADER_CHANGED.exception());
+            }
+        }
+        if (!commands.isEmpty()) {
+            propose(commands, listeners, lost.origin(), lost.startNanos(), true);
+        }
+    }
+
     private final class Settler implements OwnProposals.Settler {
         @Override
         public void lost(List<CommandProposal> proposals) {
             proposals.forEach(lost -> lost.origin().tell(() -> proposeAgain(lost)));
-        }
-
-        /** A new proposal takes over the listeners, so a late response to the lost one has no effect. */
-        private void proposeAgain(CommandProposal lost) {
-            List<Command> commands = new ArrayList<>();
-            List<OutcomeListener> listeners = new ArrayList<>();
-            for (int i = 0; i < lost.commands().size(); i++) {
-                Command command = lost.commands().get(i);
-                OutcomeListener listener = lost.listeners().get(i);
-                if (listener.isWaiting()) {
-                    commands.add(command);
-                    listeners.add(listener);
-                } else {
-                    failures.increment();
-                    metrics.failed(List.of(command), System.nanoTime() - lost.startNanos());
-                    listener.failed(EtcdError.LEADER_CHANGED.exception());
-                }
-            }
-            if (!commands.isEmpty()) {
-                propose(commands, listeners, lost.origin(), lost.startNanos(), true);
-            }
         }
 
         @Override

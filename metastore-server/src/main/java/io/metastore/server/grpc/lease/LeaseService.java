@@ -1,5 +1,6 @@
 package io.metastore.server.grpc.lease;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -200,9 +201,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> client) {
         Credentials caller = Credentials.current();
+        // A stream takes one place in the queue, however many renewals it has in flight.
+        Executor checks = MoreExecutors.newSequentialExecutor(parts.urgentReaders);
         return new KeepAliveStream(
                 (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
-                id -> renew(id, caller),
+                id -> renew(id, caller, checks),
                 parts.windows.open(),
                 this::afterStall);
     }
@@ -214,10 +217,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /**
      * As in etcd, the response has the revision from before the renewal.
      */
-    private CompletableFuture<LeaseKeepAliveResponse> renew(long id, Credentials caller) {
+    private CompletableFuture<LeaseKeepAliveResponse> renew(long id, Credentials caller, Executor checks) {
         LeaseKeepAliveResponse.Builder response =
                 LeaseKeepAliveResponse.newBuilder().setHeader(header()).setID(id);
-        return checked(parts.urgentReaders, caller, permit -> permit.refusalToChangeLease(id))
+        return checked(checks, caller, permit -> permit.refusalToChangeLease(id))
                 .thenCompose(auth -> parts.authority.renew(id))
                 .thenApply(ttl -> response.setTTL(ttl).build());
     }

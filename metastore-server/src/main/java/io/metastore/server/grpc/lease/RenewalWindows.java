@@ -2,26 +2,24 @@ package io.metastore.server.grpc.lease;
 
 import java.util.concurrent.Semaphore;
 
-/** Bounds the keep-alive requests that a member holds. Each stream may hold a few, and borrows the capacity for more. */
+/**
+ * Bounds the keep-alive requests that a member holds. Each stream may hold a few, and borrows the capacity for more, but never
+ * more than it leaves to the others.
+ */
 public final class RenewalWindows {
     private static final int GUARANTEED = 8;
 
     /** A request with its peer call and its futures. */
     private static final int REQUEST_BYTES = 1 << 10;
 
-    /** Stays below the queue of the threads that authorize renewals. */
-    private static final int MAX_SHARED = 8192;
-
     private final Semaphore shared;
-    private final int maxBorrowed;
 
     RenewalWindows(int capacity) {
         shared = new Semaphore(capacity);
-        maxBorrowed = capacity / 2;
     }
 
     public static RenewalWindows forHeap(long heapBytes) {
-        return new RenewalWindows((int) Math.min(MAX_SHARED, heapBytes / 16 / REQUEST_BYTES));
+        return new RenewalWindows((int) Math.min(Integer.MAX_VALUE, heapBytes / 16 / REQUEST_BYTES));
     }
 
     Window open() {
@@ -37,7 +35,8 @@ public final class RenewalWindows {
             int needed = Math.max(0, requests - GUARANTEED);
             if (needed < borrowed) {
                 shared.release(borrowed - needed);
-            } else if (needed > borrowed && (needed > maxBorrowed || !shared.tryAcquire(needed - borrowed))) {
+            } else if (needed > borrowed
+                    && (needed > shared.availablePermits() || !shared.tryAcquire(needed - borrowed))) {
                 return false;
             }
             borrowed = needed;

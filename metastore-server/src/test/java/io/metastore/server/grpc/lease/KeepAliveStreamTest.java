@@ -76,13 +76,12 @@ class KeepAliveStreamTest {
         int window = fill(first, 0);
         assertThat(window).isEqualTo(1008);
         first.onError(new IllegalStateException("cancelled"));
-        assertThat(fill(open(), 10_000)).isEqualTo(window);
-        assertThat(fill(open(), 20_000)).isEqualTo(8);
+        assertThat(fill(open(), 10_000)).isEqualTo(508);
 
         finish(LongStream.range(0, window).toArray());
 
         assertThat(responses).isEmpty();
-        assertThat(fill(open(), 30_000)).isEqualTo(window);
+        assertThat(fill(open(), 20_000)).isEqualTo(758);
     }
 
     private KeepAliveStream open() {

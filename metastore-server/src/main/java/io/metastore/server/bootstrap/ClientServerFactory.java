@@ -15,6 +15,7 @@ import io.metastore.server.console.Console;
 import io.metastore.server.diagnostics.sampling.Traffic;
 import io.metastore.server.diagnostics.stats.StatsEndpoint;
 import io.metastore.server.gateway.Gateway;
+import io.metastore.server.grpc.GracefulStop;
 import io.metastore.server.grpc.GrpcServer;
 import io.metastore.server.grpc.Services;
 import io.metastore.server.grpc.interceptor.LeaderMonitor;
@@ -52,6 +53,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -105,13 +107,16 @@ final class ClientServerFactory {
         private final List<ServerServiceDefinition> services;
         private final GrpcServer.Front front;
         private final ManagedChannel loopback;
+        private final BooleanSupplier callsCanComplete;
 
         private Prepared(
                 ClientListeners listeners,
                 GrpcServer.Settings settings,
                 List<ServerServiceDefinition> services,
                 GrpcServer.Front front,
-                ManagedChannel loopback) {
+                ManagedChannel loopback,
+                BooleanSupplier callsCanComplete) {
+            this.callsCanComplete = callsCanComplete;
             this.listeners = listeners;
             this.settings = settings;
             this.services = services;
@@ -132,9 +137,7 @@ final class ClientServerFactory {
         RunningMember serve(BooleanSupplier failed) throws IOException {
             listeners.clients().close();
             GrpcServer grpc = closer.register(GrpcServer.start(settings, services, front, failed));
-            grpc.drainWhile(() -> !failed.getAsBoolean()
-                    && replica.raft().leadership().hasLeader()
-                    && replica.proposer().pendingCommands() > 0);
+            grpc.drainWhile(() -> !failed.getAsBoolean() && callsCanComplete.getAsBoolean(), config.requestTimeout());
             if (config.http().gateway() && !settings.listen().isEmpty()) {
                 // Delayed, so that it slows down neither start-up nor the first clients.
                 var unused = threads.timer()
@@ -172,6 +175,8 @@ final class ClientServerFactory {
                 .build();
         closer.register(loopback::shutdownNow);
 
+        CallMetrics calls =
+                new CallMetrics(instrumentation.metrics(), config.monitoring().extensiveMetrics());
         List<ServerServiceDefinition> services = Services.of(
                 new Services.Parts(
                         config,
@@ -208,9 +213,7 @@ final class ClientServerFactory {
                         memory,
                         account,
                         new Services.Observers(
-                                new CallMetrics(
-                                        instrumentation.metrics(),
-                                        config.monitoring().extensiveMetrics()),
+                                calls,
                                 new SlowCalls(config.slow(), instrumentation.slowApplies()),
                                 instrumentation.requests(),
                                 callers.auditor(),
@@ -218,7 +221,7 @@ final class ClientServerFactory {
                 List.of(watches.definition()));
         Health health = new Health(
                 state,
-                raft,
+                outlook::hasOrAwaitsLeader,
                 gate,
                 replica.memberId(),
                 urgentReaders,
@@ -260,7 +263,14 @@ final class ClientServerFactory {
                 config.maxConcurrentStreams(),
                 config.keepAlive(),
                 config.reusePort());
-        return new Prepared(listeners, settings, services, front, loopback);
+        Set<String> finite = GracefulStop.finiteMethodsOf(services);
+        return new Prepared(
+                listeners,
+                settings,
+                services,
+                front,
+                loopback,
+                () -> outlook.hasOrAwaitsLeader() && calls.isAnyInFlight(finite::contains));
     }
 
     private void startAccounting(MemoryBudget memory, ExpiryQueue expiry) {

@@ -1,5 +1,6 @@
 package io.metastore.server.grpc;
 
+import io.metastore.server.transport.ServerStopping;
 import io.metastore.server.transport.ServingFailures;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
@@ -8,6 +9,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -29,6 +31,15 @@ final class AcceptedConnections extends ChannelInboundHandlerAdapter {
     public void exceptionCaught(ChannelHandlerContext listener, Throwable cause) {
         ServingFailures.ACCEPT.report(cause);
         listener.fireExceptionCaught(cause); // Netty pauses the listener
+    }
+
+    /** Notifies the HTTP handlers of each connection, ahead of gRPC's request to close it. */
+    void announceStop() {
+        open.forEach(connection -> connection.pipeline().fireUserEventTriggered(ServerStopping.INSTANCE));
+    }
+
+    void awaitClosed(Duration timeout) throws InterruptedException {
+        open.newCloseFuture().await(timeout.toMillis());
     }
 
     /**

@@ -65,8 +65,6 @@ public final class GrpcServer implements AutoCloseable {
     /** Of up to 64 KiB each. Then the event loop serves its other connections. */
     private static final int READS_PER_TURN = 2;
 
-    private static final long GRACE_MILLIS = 200;
-    private static final int MAX_GRACE_PERIODS = 10;
     private static final int RESET_WINDOW_SECONDS = 30;
     private static final int MAX_CALLS_PER_CONNECTION = Integer.MAX_VALUE;
     /**
@@ -78,24 +76,22 @@ public final class GrpcServer implements AutoCloseable {
 
     private final EventLoopGroup acceptLoop;
     private final EventLoopGroup loops;
-    private final List<Server> servers;
+    private final GracefulStop stop;
     private final List<Channel> httpPorts;
-    private final AcceptedConnections connections;
     private final List<SocketAddress> addresses;
     private volatile BooleanSupplier draining = () -> false;
+    private volatile Duration drainTimeout = Duration.ZERO;
 
     private GrpcServer(
             EventLoopGroup acceptLoop,
             EventLoopGroup loops,
-            List<Server> servers,
+            GracefulStop stop,
             List<Channel> httpPorts,
-            AcceptedConnections connections,
             List<SocketAddress> addresses) {
         this.acceptLoop = acceptLoop;
         this.loops = loops;
-        this.servers = servers;
+        this.stop = stop;
         this.httpPorts = httpPorts;
-        this.connections = connections;
         this.addresses = List.copyOf(addresses);
     }
 
@@ -197,12 +193,14 @@ public final class GrpcServer implements AutoCloseable {
                 servers.add(listener);
                 listener.getListenSockets().forEach(address -> bound.add(socket.bound(address)));
             }
-            if (!services.isEmpty()) {
-                servers.add(inProcess(settings, services, sockets.gate).start());
-            }
-            server = new GrpcServer(acceptLoop, loops, servers, httpPorts, connections, bound);
+            Server inProcess = services.isEmpty()
+                    ? null
+                    : inProcess(settings, services, sockets.gate).start();
+            server = new GrpcServer(
+                    acceptLoop, loops, new GracefulStop(connections, servers, inProcess), httpPorts, bound);
         } catch (IOException | RuntimeException failure) {
-            new GrpcServer(acceptLoop, loops, servers, httpPorts, connections, List.of()).close();
+            new GrpcServer(acceptLoop, loops, new GracefulStop(connections, servers, null), httpPorts, List.of())
+                    .close();
             throw failure;
         }
         return server;
@@ -346,45 +344,19 @@ public final class GrpcServer implements AutoCloseable {
     }
 
     /**
-     * Stops accepting, aborts in-flight calls after a short grace period, and releases ports and
-     * threads.
+     * Stops accepting, lets calls complete, and releases ports and threads.
      */
     @Override
     public void close() {
         httpPorts.forEach(port -> port.close().awaitUninterruptibly());
-        servers.forEach(Server::shutdown);
-        try {
-            for (Server server : servers) {
-                if (!awaitCalls(server)) {
-                    connections.cut();
-                    server.shutdownNow();
-                    server.awaitTermination(2, TimeUnit.SECONDS);
-                }
-            }
-        } catch (InterruptedException interrupted) {
-            connections.cut();
-            servers.forEach(Server::shutdownNow);
-            Thread.currentThread().interrupt();
-        }
+        stop.run(draining, drainTimeout);
         acceptLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
     }
 
-    /** Extends the grace period of {@link #close} while writes are in flight: a client cannot safely retry those. */
-    public void drainWhile(BooleanSupplier writesInFlight) {
-        draining = writesInFlight;
-    }
-
-    private boolean awaitCalls(Server server) throws InterruptedException {
-        for (int period = 0; period < MAX_GRACE_PERIODS; period++) {
-            if (server.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
-                return true;
-            }
-            if (!draining.getAsBoolean()) {
-                // The response to the last write may still be queued.
-                return period > 0 && server.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS);
-            }
-        }
-        return false;
+    /** Makes {@link #close} wait for calls in flight: a client cannot safely retry a write. */
+    public void drainWhile(BooleanSupplier callsInFlight, Duration timeout) {
+        drainTimeout = timeout;
+        draining = callsInFlight;
     }
 }

@@ -5,7 +5,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmType;
-import io.metastore.raft.RaftNode;
 import io.metastore.server.config.Version;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.storage.mvcc.KeyRange;
@@ -17,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -48,7 +48,7 @@ public final class Health {
 
     private final CheckCounts checks = new CheckCounts();
     private final StateMachine state;
-    private final RaftNode raft;
+    private final BooleanSupplier hasLeader;
     private final ReadGate gate;
     private final long memberId;
     private final Executor readers;
@@ -57,17 +57,18 @@ public final class Health {
     /**
      * Creates the health checks.
      * @param readers runs reads that must not queue behind large ones
+     * @param hasLeader also true during an election, for which a check waits
      * @param refusal the error with which an optional feature currently rejects reads, if any
      */
     public Health(
             StateMachine state,
-            RaftNode raft,
+            BooleanSupplier hasLeader,
             ReadGate gate,
             long memberId,
             Executor readers,
             Supplier<Optional<EtcdError>> refusal) {
         this.state = state;
-        this.raft = raft;
+        this.hasLeader = hasLeader;
         this.gate = gate;
         this.memberId = memberId;
         this.readers = readers;
@@ -103,7 +104,7 @@ public final class Health {
                 return CompletableFuture.completedFuture("ALARM " + (known ? alarm.getAlarm() : "UNKNOWN"));
             }
         }
-        if (!serializable && raft.leadership().leaderMemberId() == 0) {
+        if (!serializable && !hasLeader.getAsBoolean()) {
             return CompletableFuture.completedFuture("RAFT NO LEADER");
         }
         return check(serializable ? Check.SERIALIZABLE_READ : Check.LINEARIZABLE_READ)

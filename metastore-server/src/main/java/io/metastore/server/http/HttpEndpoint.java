@@ -2,6 +2,7 @@ package io.metastore.server.http;
 
 import io.metastore.server.config.HttpAccess;
 import io.metastore.server.transport.ProtocolDetector;
+import io.metastore.server.transport.ServerStopping;
 import io.metastore.server.transport.ServingFailures;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -12,6 +13,8 @@ import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http2.DefaultHttp2GoAwayFrame;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.netty.handler.codec.http2.Http2Settings;
@@ -81,6 +84,7 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     public void http1(Channel channel) {
         channel.pipeline()
                 .addLast(new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES))
+                .addLast(new LastResponse())
                 .addLast(new OneRequestAtATime())
                 .addLast(new AbsoluteForm());
         serve(channel);
@@ -120,6 +124,16 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
                     }
                 }))
                 .addLast(new ChannelInboundHandlerAdapter() {
+                    @Override
+                    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+                        if (event == ServerStopping.INSTANCE) {
+                            // Requests that are already on their way are still served.
+                            context.writeAndFlush(
+                                    new DefaultHttp2GoAwayFrame(Http2Error.NO_ERROR).setExtraStreamIds(MAX_STREAMS));
+                        }
+                        context.fireUserEventTriggered(event);
+                    }
+
                     /**
                      * Usually a connection reset. Netty would log an unhandled exception with its
                      * full stack trace.

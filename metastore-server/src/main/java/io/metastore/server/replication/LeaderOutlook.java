@@ -14,23 +14,23 @@ public final class LeaderOutlook {
 
     private final Replica replica;
     private final long electionNanos;
-    /** A member serves no client before it has a leader. */
-    private volatile boolean hadLeader = true;
-
+    private volatile boolean hadLeader;
     private volatile long lostNanos;
 
     private LeaderOutlook(Replica replica, Duration electionTimeout) {
         this.replica = replica;
         this.electionNanos = ELECTION_TIMEOUTS * electionTimeout.toNanos();
+        this.lostNanos = System.nanoTime() - electionNanos;
     }
 
     public static LeaderOutlook of(Replica replica, Duration electionTimeout) {
         LeaderOutlook outlook = new LeaderOutlook(replica, electionTimeout);
         replica.applier().onLeadership(outlook::changed);
+        outlook.changed(replica.raft().leadership());
         return outlook;
     }
 
-    private void changed(Leadership now) {
+    private synchronized void changed(Leadership now) {
         if (hadLeader && !now.hasLeader()) {
             lostNanos = System.nanoTime();
         }

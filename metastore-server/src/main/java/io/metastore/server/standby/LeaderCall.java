@@ -13,7 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** A request that the leader handles, whichever member receives it. The handler must not block. */
+/**
+ * A request that is sent once, to the present leader. Unlike {@code LeaderCalls}, it does not follow the leader: a status
+ * must report that there is none, and a second switchover must not overlap the first one's removal of its fence. The handler must not
+ * block.
+ */
 record LeaderCall(Replica replica, String method, Function<byte[], CompletableFuture<byte[]>> handler) {
 
     static LeaderCall register(Replica replica, String method, Function<byte[], CompletableFuture<byte[]>> handler) {

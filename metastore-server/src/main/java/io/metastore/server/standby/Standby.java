@@ -16,6 +16,7 @@ import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
+import io.metastore.server.replication.LeaderCalls;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.auth.AuthState;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,11 +54,12 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     private final LocalFiles files;
     private final PreviousStateQuery previousStates;
     private final Promoter promoter;
-    private final LeaderCall reads;
+    private final LeaderCalls.Method reads;
     private final LeaderCall statuses;
     private final LeaderCall promotions;
     private final long startMillis = System.currentTimeMillis();
     private volatile @Nullable SessionLoop loop;
+    private volatile long electedNanos = System.nanoTime();
 
     /**
      * The threads of a standby.
@@ -92,7 +95,8 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 config.standby()
                         .map(flags -> new SourceProbe(flags, threads.sessions()))
                         .orElse(null));
-        reads = LeaderCall.register(replica, "StandbyRead", request -> catchUpAsLeader());
+        reads = replica.leader().register("StandbyRead", request -> catchUpAsLeader());
+        replica.applier().onLeadership(now -> electedNanos = System.nanoTime());
         statuses = LeaderCall.register(
                 replica,
                 "StandbyStatus",
@@ -221,6 +225,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     @Override
     public CompletableFuture<Void> catchUp() {
         return reads.call(new byte[0], config.requestTimeout())
+                .orTimeout(config.requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
                 .handleAsync(
                         (reached, failure) -> {
                             if (failure != null && isActive()) {
@@ -234,10 +239,16 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     private CompletableFuture<byte[]> catchUpAsLeader() {
         return lag.catchUp().handle((reached, failure) -> {
             if (failure != null && state.standby().getPromotedRevision() == 0) {
-                throw EtcdError.STANDBY_BEHIND.exception();
+                throw (isLeaderChanging() ? EtcdError.LEADER_CHANGED : EtcdError.STANDBY_BEHIND).exception();
             }
             return new byte[0];
         });
+    }
+
+    /** A new leader needs a moment to connect to the source, and the read waits for that. */
+    private boolean isLeaderChanging() {
+        return !replica.raft().leadership().ready()
+                || System.nanoTime() - electedNanos < config.requestTimeout().toNanos() / 2;
     }
 
     CompletableFuture<StandbyStatusResponse> status() {

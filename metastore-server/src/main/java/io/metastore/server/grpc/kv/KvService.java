@@ -381,7 +381,11 @@ public final class KvService {
 
         @Override
         public void failed(Throwable cause) {
-            copies.abort(copiedBytes);
+            if (isWaiting()) {
+                copies.abort(copiedBytes);
+            } else {
+                copies.release(copiedBytes); // its caller's departure is no reason to fail the others
+            }
             answer.fail(cause);
         }
     }

@@ -36,6 +36,11 @@ public final class CallLimiter {
         maxCalls = Math.max(1, Math.min(MAX_CALLS, Math.max(streams / 2, streams - RESERVED_STREAMS)));
     }
 
+    /** The streams that the peer allows on one connection. */
+    public synchronized int maxStreams() {
+        return maxStreams;
+    }
+
     /** Reserves a stream for watches or renewals, unless that would leave none for a probe and a login. */
     public synchronized boolean tryAcquireStream() {
         if (lastingStreams + maxCalls + 2 >= maxStreams) {

@@ -1,6 +1,7 @@
 package io.metastore.embedded.internal;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -44,23 +45,22 @@ abstract class BidiStream<Q, R> {
     /** Called at most once, and not after {@link #cancel}. */
     abstract void onFailure(CallException failure);
 
-    /** The stream also gets its own connection if many logins have used up the streams of the shared one. */
-    final void open(MethodDescriptor<Q, R> method, boolean onOwnConnection) {
-        token.whenComplete((value, loginFailure) -> ifOpen(() -> start(method, onOwnConnection)));
+    /** Uses the shared connection, or one of its own if many logins have used up the streams of that. */
+    final void open(MethodDescriptor<Q, R> method) {
+        open(method, null);
     }
 
-    private void start(MethodDescriptor<Q, R> method, boolean onOwnConnection) {
+    /** Uses the given connection, if any. The caller closes it. */
+    final void open(MethodDescriptor<Q, R> method, @Nullable SpareConnection connection) {
+        token.whenComplete((value, loginFailure) -> ifOpen(() -> start(method, connection)));
+    }
+
+    private void start(MethodDescriptor<Q, R> method, @Nullable SpareConnection given) {
         Metadata headers = Headers.of(token.join(), true);
-        Route used = invoker.router().route();
+        Route used = given == null ? invoker.router().route() : given.route();
         route = used;
-        CallLimiter limiter = invoker.router().limiter();
-        if (!onOwnConnection && (limiter == null || limiter.tryAcquireStream())) {
-            reservedIn = limiter;
-        } else {
-            ownChannel = used.openSpareChannel();
-        }
-        ClientCall<Q, R> started =
-                (ownChannel == null ? used.channel() : ownChannel).newCall(method, CallOptions.DEFAULT);
+        Channel channel = given == null ? reserveChannel(used) : given.channel();
+        ClientCall<Q, R> started = channel.newCall(method, CallOptions.DEFAULT);
         call = started;
         started.start(
                 new ClientCall.Listener<>() {
@@ -85,6 +85,16 @@ abstract class BidiStream<Q, R> {
         started.request(PREFETCH);
         unsent.forEach(started::sendMessage);
         unsent.clear();
+    }
+
+    private Channel reserveChannel(Route used) {
+        CallLimiter limiter = invoker.router().limiter();
+        if (limiter == null || limiter.tryAcquireStream()) {
+            reservedIn = limiter;
+        } else {
+            ownChannel = used.openSpareChannel();
+        }
+        return ownChannel == null ? used.channel() : ownChannel;
     }
 
     final void ifOpen(Runnable task) {

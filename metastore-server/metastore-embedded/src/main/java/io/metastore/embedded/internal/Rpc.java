@@ -19,7 +19,7 @@ record Rpc(
                 invoker,
                 Namespace.NONE,
                 new WatchMultiplexer(runtime, streams),
-                new LeaseRenewer(runtime, streams));
+                new LeaseRenewer(runtime, streams, System::nanoTime));
     }
 
     <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {

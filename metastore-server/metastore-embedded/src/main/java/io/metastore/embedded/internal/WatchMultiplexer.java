@@ -93,7 +93,7 @@ final class WatchMultiplexer {
         if (!active.isEmpty()) {
             WatchStream opened = new WatchStream(this, invoker, serial);
             stream = opened;
-            opened.open(WatchGrpc.getWatchMethod(), false);
+            opened.open(WatchGrpc.getWatchMethod());
             active.forEach(opened::add);
             checkLater(opened);
         }

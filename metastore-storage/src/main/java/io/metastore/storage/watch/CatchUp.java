@@ -228,7 +228,7 @@ final class CatchUp {
             List<Watcher> readers = entry.getValue();
             // Where very many ranges overlap, a copy of the events for each would not fit the heap.
             int sharers = bytes < MAX_IN_FLIGHT_BYTES ? readers.size() : 1;
-            Iterator<EventBlock> cut = EventBlock.cut(events, prevKv, history, maxReplyBytes, sharers);
+            Iterator<EventBlock> cut = EventBlock.cut(events, prevKv, history, maxReplyBytes, sharers, false);
             List<EventBlock> blocks = new ArrayList<>(1);
             cut.forEachRemaining(blocks::add);
             for (EventBlock block : blocks) {

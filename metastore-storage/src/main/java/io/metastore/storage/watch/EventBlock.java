@@ -3,14 +3,17 @@ package io.metastore.storage.watch;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The encoded events of whole revisions for one response, shared by all watchers that receive them. <p>The bytes are
- * immutable. The reference count is confined to one event loop.
+ * The encoded events of whole revisions, shared by all watchers that receive them. A block is queued as a unit, and sent as
+ * one response, or as one per revision if it is live.
+ *
+ * <p>The bytes are immutable. The reference count is confined to one event loop.
  */
 final class EventBlock {
     /**
@@ -18,21 +21,41 @@ final class EventBlock {
      */
     private static final int MIN_READERS_TO_JOIN = 4;
 
+    /** The most that a response adds to its events: gRPC's prefix, the header and the watch ID. */
+    private static final int RESPONSE_BYTES = 64;
+
     private final long firstRevision;
     private final long lastRevision;
     private final byte[][] events;
     private final int bytes;
     private final byte @Nullable [] joined;
 
+    /** Each event's revision, or null if the block is one response. */
+    private final long @Nullable [] revisions;
+
+    private final int splitBytes;
+
     /** The reference count. Confined to the event loop. */
     private int holders;
 
-    private EventBlock(long firstRevision, long lastRevision, byte[][] events, int bytes, boolean join) {
+    private EventBlock(
+            long firstRevision,
+            long lastRevision,
+            byte[][] events,
+            int bytes,
+            boolean join,
+            long @Nullable [] revisions) {
         this.firstRevision = firstRevision;
         this.lastRevision = lastRevision;
         this.events = events;
         this.bytes = bytes;
         this.joined = join ? join(events, bytes) : null;
+        this.revisions = revisions;
+        int laterResponses = 0;
+        for (int i = responseEnd(0); i < events.length; i = responseEnd(i)) {
+            laterResponses++;
+        }
+        this.splitBytes = laterResponses * RESPONSE_BYTES;
     }
 
     /**
@@ -40,9 +63,10 @@ final class EventBlock {
      * exceed the limit. Blocks are encoded lazily, because previous values can make them much
      * larger than the changes.
      * @param readers the number of watchers that will receive the blocks
+     * @param live whether these watchers are synced, and so receive one response per revision
      */
     static Iterator<EventBlock> cut(
-            List<WatchEvent> events, boolean prevKv, WatchHistory history, int maxBytes, int readers) {
+            List<WatchEvent> events, boolean prevKv, WatchHistory history, int maxBytes, int readers, boolean live) {
         return new Iterator<>() {
             private int start;
             /**
@@ -81,7 +105,7 @@ final class EventBlock {
 
             private EventBlock blockTo(int end) {
                 List<byte[]> part = encoded.subList(0, end - start);
-                EventBlock block = of(events.subList(start, end), part.toArray(new byte[0][]), readers);
+                EventBlock block = of(events.subList(start, end), part.toArray(new byte[0][]), readers, live);
                 part.clear();
                 start = end;
                 return block;
@@ -92,17 +116,22 @@ final class EventBlock {
     /** Encoded events of one revision, possibly not all of them, for a single watcher. */
     static EventBlock ofRevision(long revision, List<byte[]> events) {
         int bytes = events.stream().mapToInt(event -> event.length).sum();
-        return new EventBlock(revision, revision, events.toArray(new byte[0][]), bytes, false);
+        return new EventBlock(revision, revision, events.toArray(new byte[0][]), bytes, false, null);
     }
 
-    private static EventBlock of(List<WatchEvent> events, byte[][] encoded, int readers) {
+    private static EventBlock of(List<WatchEvent> events, byte[][] encoded, int readers, boolean live) {
         int bytes = 0;
         for (byte[] event : encoded) {
             bytes += event.length;
         }
-        boolean join = readers >= MIN_READERS_TO_JOIN && encoded.length > 1;
-        long lastRevision = events.get(events.size() - 1).revision();
-        return new EventBlock(events.get(0).revision(), lastRevision, encoded, bytes, join);
+        long first = events.get(0).revision();
+        long last = events.get(events.size() - 1).revision();
+        if (live && first != last) {
+            long[] revisions = new long[encoded.length];
+            Arrays.setAll(revisions, i -> events.get(i).revision());
+            return new EventBlock(first, last, encoded, bytes, false, revisions);
+        }
+        return new EventBlock(first, last, encoded, bytes, readers >= MIN_READERS_TO_JOIN && encoded.length > 1, null);
     }
 
     private static byte[] join(byte[][] events, int bytes) {
@@ -135,11 +164,38 @@ final class EventBlock {
         return bytes;
     }
 
+    /** The bytes that the responses after the first add to the events. */
+    int splitBytes() {
+        return splitBytes;
+    }
+
+    /** The bytes to reserve in the transport. */
+    int sendBytes() {
+        return bytes + splitBytes;
+    }
+
+    /** Returns the index after the last event of the response that starts at this one. */
+    int responseEnd(int start) {
+        if (revisions == null) {
+            return events.length;
+        }
+        int end = start + 1;
+        while (end < revisions.length && revisions[end] == revisions[start]) {
+            end++;
+        }
+        return end;
+    }
+
+    /** Returns the last revision of the response that starts at this event. */
+    long responseRevision(int start) {
+        return revisions == null ? lastRevision : revisions[start];
+    }
+
     /**
      * The block's memory cost while it is held.
      */
     int weight() {
-        return joined == null ? bytes : 2 * bytes;
+        return (joined == null ? bytes : 2 * bytes) + (revisions == null ? 0 : Long.BYTES * revisions.length);
     }
 
     void writeTo(OutputStream out, int from, int to) throws IOException {

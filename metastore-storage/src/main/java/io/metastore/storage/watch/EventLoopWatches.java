@@ -226,10 +226,11 @@ final class EventLoopWatches implements Runnable {
         for (int slot = group.size() - 1; slot >= 0; slot--) {
             Watcher watcher = group.watcher(slot);
             if (watcher.next() > first) {
-                queuedEvents += states.offer(watcher, since(watcher.next(), events), 0);
+                queuedEvents += states.offerLive(watcher, since(watcher.next(), events));
             }
         }
-        Iterator<EventBlock> blocks = EventBlock.cut(events, prevKv, history, config.maxReplyBytes(), group.size());
+        Iterator<EventBlock> blocks =
+                EventBlock.cut(events, prevKv, history, config.maxReplyBytes(), group.size(), true);
         // Stop encoding once no watcher accepts more.
         boolean taken = true;
         while (taken && blocks.hasNext()) {

@@ -96,11 +96,11 @@ final class Outbox {
         return reply;
     }
 
-    /** The size of the events in the next response. */
+    /** The bytes to reserve for the events of the next reply. */
     int nextEventBytes() {
         WatchReply next = replies.peekFirst();
         EventBlock block = next == null ? null : next.block();
-        return block == null ? 0 : block.bytes();
+        return block == null ? 0 : block.sendBytes();
     }
 
     /**

@@ -51,7 +51,7 @@ final class StreamSender implements Watcher.Stream {
     @Override
     public boolean offer(Watcher watcher, EventBlock block, long headerRevision) {
         if (outbox.wouldOverdraw(block)
-                && !(largeRevision == null && subscriber.isReady() && subscriber.reserve(block.bytes()))) {
+                && !(largeRevision == null && subscriber.isReady() && subscriber.reserve(block.sendBytes()))) {
             // The events are reread from history once the stream can send again.
             return false;
         }

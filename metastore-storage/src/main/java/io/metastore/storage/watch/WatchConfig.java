@@ -7,7 +7,7 @@ package io.metastore.storage.watch;
  * @param maxWatcherBytes queued events per watcher; a single revision may exceed it
  * @param maxStreamBytes queued events per stream
  * @param maxHeldBytes queued events across all streams
- * @param maxReplyBytes events in one response that covers several revisions
+ * @param maxReplyBytes events of several revisions that are queued and written together
  * @param maxInboxBytes published changes queued for an event loop
  * @param maxRecentBytes published changes that an event loop retains for slightly lagging watchers
  */

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -169,6 +170,30 @@ public final class WatchReply implements ResponseBody {
     }
 
     /**
+     * Passes on the responses to send for this reply, until the action returns false. A synced watcher's events make one
+     * response per revision, with that revision in its header, because some clients read only a response's first event.
+     * Any other reply is one response.
+     */
+    public void forEachResponse(Predicate<WatchReply> action) {
+        if (block == null || watcher == null || block.responseEnd(firstEvent) >= endEvent) {
+            var unused = action.test(this);
+            return;
+        }
+        for (int start = firstEvent; start < endEvent; ) {
+            int end = block.responseEnd(start);
+            if (!action.test(new WatchReply(block.responseRevision(start), watcher, block, start, end, false))) {
+                return;
+            }
+            start = end;
+        }
+    }
+
+    /** The size including the headers that {@link #forEachResponse} adds. */
+    public long sendSize() {
+        return size() + (block == null ? 0 : block.splitBytes());
+    }
+
+    /**
      * Whether this response may need to be sent in {@link #fragments}.
      */
     public boolean maySplit() {
@@ -192,10 +217,12 @@ public final class WatchReply implements ResponseBody {
 
     @Override
     public void writeTo(OutputStream out) throws IOException {
-        byte[] fields = new byte[fieldsSize()];
-        CodedOutputStream coded = CodedOutputStream.newInstance(fields);
-        writeFields(coded);
-        out.write(fields);
+        int fieldsSize = fieldsSize();
+        if (fieldsSize > 0) {
+            byte[] fields = new byte[fieldsSize];
+            writeFields(CodedOutputStream.newInstance(fields));
+            out.write(fields);
+        }
         if (block != null) {
             block.writeTo(out, firstEvent, endEvent);
         }

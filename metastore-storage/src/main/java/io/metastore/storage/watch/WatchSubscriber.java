@@ -24,7 +24,8 @@ public interface WatchSubscriber {
 
     /**
      * Called only while {@link #isReady()}. The response may be buffered until {@link #flush()},
-     * which follows immediately.
+     * which follows immediately. Send it through {@link WatchReply#forEachResponse}, so that a synced
+     * watcher receives one response per revision.
      */
     void write(WatchReply reply);
 

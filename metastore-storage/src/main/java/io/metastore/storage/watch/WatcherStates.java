@@ -104,15 +104,19 @@ final class WatcherStates {
             catchUp.accept(watcher);
             return;
         }
-        counters.eventsQueued(offer(watcher, recent.find(watcher.filter(), next), revision));
+        counters.eventsQueued(offer(watcher, encode(watcher, recent.find(watcher.filter(), next), false), revision));
         if (watcher.state() == State.READING) {
             resumeAt(watcher, revision + 1);
         }
     }
 
-    /** Encodes events for this watcher alone, and returns how many of them its stream accepted. */
-    long offer(Watcher watcher, List<WatchEvent> events, long covered) {
-        return offer(watcher, EventBlock.cut(events, watcher.filter().prevKv(), history, maxReplyBytes, 1), covered);
+    /** Encodes events for this synced watcher alone, and returns how many of them its stream accepted. */
+    long offerLive(Watcher watcher, List<WatchEvent> events) {
+        return offer(watcher, encode(watcher, events, true), 0);
+    }
+
+    private Iterator<EventBlock> encode(Watcher watcher, List<WatchEvent> events, boolean live) {
+        return EventBlock.cut(events, watcher.filter().prevKv(), history, maxReplyBytes, 1, live);
     }
 
     /**

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/** A watch client that reads only as many responses as the test allows, and records them. */
+/** A watch client that reads only as many replies as the test allows, and records them. */
 final class FakeClient implements WatchSubscriber {
     private final Executor lane;
     private final List<WatchResponse> written = new ArrayList<>();
@@ -19,6 +19,7 @@ final class FakeClient implements WatchSubscriber {
     private StreamWatches stream;
     private long mayRead = Long.MAX_VALUE;
     private int taken;
+    private int writes;
 
     FakeClient(Executor lane) {
         this.lane = lane;
@@ -69,7 +70,8 @@ final class FakeClient implements WatchSubscriber {
             throw new AssertionError("written to a client that is not ready");
         }
         mayRead--;
-        written.add(decode(reply));
+        writes++;
+        reply.forEachResponse(response -> written.add(decode(response)));
     }
 
     @Override
@@ -91,6 +93,11 @@ final class FakeClient implements WatchSubscriber {
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
         }
+    }
+
+    /** The number of replies written. A reply of several live revisions makes several responses. */
+    int writes() {
+        return writes;
     }
 
     List<WatchResponse> received() {

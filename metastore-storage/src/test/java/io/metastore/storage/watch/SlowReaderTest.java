@@ -161,7 +161,7 @@ class SlowReaderTest {
     }
 
     @Test
-    void batchWithManyMatchesIsSentInSeveralResponses() {
+    void batchWithManyMatchesIsQueuedInSeveralBlocks() {
         FakeClient client = store.client();
         client.create(key("a"));
         watchInManyWays();
@@ -169,7 +169,7 @@ class SlowReaderTest {
         store.settle();
 
         assertThat(client.eventsOf(0)).hasSize(MANY_WRITES.length);
-        assertThat(client.received()).as("its creation and two parts").hasSize(3);
+        assertThat(client.writes()).as("its creation and two parts").isEqualTo(3);
     }
 
     @Test

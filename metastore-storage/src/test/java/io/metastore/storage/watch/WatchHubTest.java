@@ -164,8 +164,12 @@ class WatchHubTest {
                 .containsExactlyInAnyOrder(
                         "0 h 1 created",
                         "1 h 1 created",
-                        "0 h 5: PUT a@2=1, PUT a@3=2, PUT a@4=3, PUT a@5=4",
-                        "1 h 5: PUT a@4=3, PUT a@5=4");
+                        "0 h 2: PUT a@2=1",
+                        "0 h 3: PUT a@3=2",
+                        "0 h 4: PUT a@4=3",
+                        "0 h 5: PUT a@5=4",
+                        "1 h 4: PUT a@4=3",
+                        "1 h 5: PUT a@5=4");
     }
 
     @Test
@@ -193,11 +197,26 @@ class WatchHubTest {
     }
 
     @Test
-    void allRevisionsOfOneBatchComeInOneResponse() {
-        client.create(key("a"));
-        store.writeBatch("put a 1", "put b 1", "put a 2", "put b 2");
+    void syncedWatcherReceivesOneResponsePerRevision() {
+        client.create(range("a", "c"));
+        store.writeBatch("put a 1", "put c 1", "put a 2, put b 2, put c 2", "del b", "put c 3");
 
-        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 4: PUT a@2=1, PUT a@4=2");
+        assertThat(newResponses())
+                .containsExactly(
+                        "0 h 1 created", "0 h 2: PUT a@2=1", "0 h 4: PUT a@4=2, PUT b@4=2", "0 h 5: DELETE b@5");
+    }
+
+    @Test
+    void watcherThatIsBehindReceivesMergedRevisionsUntilItHasCaughtUp() {
+        store.writeBatch("put a 1", "put a 2");
+        store.settle();
+        client.create(key("a").setStartRevision(2));
+        store.settle();
+        store.writeBatch("put a 3", "put a 4");
+
+        assertThat(newResponses())
+                .containsExactly(
+                        "0 h 3 created", "0 h 3: PUT a@2=1, PUT a@3=2", "0 h 4: PUT a@4=3", "0 h 5: PUT a@5=4");
     }
 
     @Test
@@ -300,8 +319,9 @@ class WatchHubTest {
     @Test
     void largeEventsOfSeveralRevisionsComeInSeveralResponses() {
         String large = "x".repeat(400 << 10);
-        client.create(everything());
         store.writeBatch("put a " + large, "put b " + large, "put c " + large, "put d " + large);
+        store.settle();
+        client.create(everything().setStartRevision(2));
         store.settle();
 
         assertThat(client.newResponses().stream().map(WatchResponse::getEventsCount))

@@ -159,6 +159,6 @@ class WatchRegressionTest {
 
         store.write("put d 1, put e 1");
         store.write("del d, del e");
-        assertThat(newResponses()).contains("0 h 8: PUT d@7=1, PUT e@7=1, DELETE d@8, DELETE e@8");
+        assertThat(newResponses()).containsSequence("0 h 7: PUT d@7=1, PUT e@7=1", "0 h 8: DELETE d@8, DELETE e@8");
     }
 }

@@ -132,6 +132,19 @@ class WatchReplyTest {
     }
 
     @Test
+    void sendSizeCoversTheHeadersOfAllResponses() {
+        WatchReply reply = events(false, false, "put a 1", "put a 2, put b 2", "del a");
+        List<WatchReply> responses = new ArrayList<>();
+        reply.forEachResponse(responses::add);
+
+        assertThat(responses).extracting(WatchReply::events).containsExactly(1, 2, 1);
+        assertThat(HEADER_BYTES + reply.sendSize())
+                .isGreaterThanOrEqualTo(responses.stream()
+                        .mapToLong(response -> HEADER_BYTES + response.size())
+                        .sum());
+    }
+
+    @Test
     void largeResponseIsNotSplitWithoutFragmentFlag() {
         WatchReply reply = events(false, false, "put a 1, put b 1, put c 1");
 

@@ -89,7 +89,7 @@ final class EventMemory {
     }
 
     void writing(WatchReply reply) {
-        if (granted > 0 && reply.size() >= ResponseBudget.LEAST_BYTES) {
+        if (granted > 0 && reply.sendSize() >= ResponseBudget.LEAST_BYTES) {
             releaseSent();
             sending = granted;
             granted = 0;

@@ -283,16 +283,21 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         if (audit != null) {
             audit.recordResponse(reply);
         }
+        reply.forEachResponse(this::send);
+    }
+
+    /** Returns false if the call has closed. */
+    private boolean send(WatchReply reply) {
         byte[] header = headers.field(reply.headerRevision());
         if (!reply.maySplit()) {
-            replies.add(new EncodedResponse(header, reply));
-            return;
+            return replies.add(new EncodedResponse(header, reply));
         }
         for (WatchReply piece : reply.fragments(parts.maxMessageBytes(), header.length)) {
             if (!replies.add(new EncodedResponse(header, piece))) {
-                return;
+                return false;
             }
         }
+        return true;
     }
 
     @Override

@@ -118,6 +118,18 @@ final class WatchServerFixture implements AutoCloseable {
         return commit(txn -> txn.put(Key.of(key), ByteString.copyFromUtf8(value), 0));
     }
 
+    /** Writes one revision per list of keys, and notifies the hub of all at once. */
+    synchronized void putBatch(List<List<String>> revisions, String value) {
+        WriteTxn writer = store.writer();
+        for (List<String> keys : revisions) {
+            writer.begin();
+            keys.forEach(key -> writer.put(Key.of(key), ByteString.copyFromUtf8(value), 0));
+            writer.end();
+        }
+        List<Change> changes = writer.commit();
+        hub.published(store.currentRevision(), changes);
+    }
+
     synchronized long delete(String key) {
         return commit(txn -> txn.deleteRange(KeyRange.ofKey(Key.of(key)), null));
     }

@@ -24,6 +24,7 @@ import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.grpc.interceptor.CallChecks;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -121,6 +122,39 @@ class WatchServiceTest {
             }
         }
         assertThat(server.hub.slowWatchers()).isZero();
+    }
+
+    @ParameterizedTest(name = "over the network: {0}")
+    @ValueSource(booleans = {false, true})
+    void syncedWatchReceivesOneResponsePerRevision(boolean overNetwork) throws Exception {
+        WatchCall call = WatchCall.open(server().channel(overNetwork));
+        call.create(everything());
+        call.next();
+        int revisions = 1000;
+
+        server.putBatch(Collections.nCopies(revisions, List.of("a", "b")), "v".repeat(100));
+
+        for (long revision = 2; revision < 2 + revisions; revision++) {
+            WatchResponse response = call.next();
+            assertThat(response.getHeader().getRevision()).isEqualTo(revision);
+            assertThat(response.getEventsList())
+                    .extracting(event -> event.getKv().getModRevision())
+                    .containsExactly(revision, revision);
+        }
+    }
+
+    @Test
+    void eachRevisionOfABatchIsFragmentedAlone() throws Exception {
+        server = new WatchServerFixture(WatchAccess.OPEN, Duration.ofMinutes(10), 1500);
+        WatchCall call = WatchCall.open(server.channel(true));
+        call.create(everything().setFragment(true));
+        call.next();
+
+        server.putBatch(List.of(List.of("a"), List.of("a", "b"), List.of("b")), "v".repeat(1000));
+
+        assertThat(List.of(call.next(), call.next(), call.next(), call.next()))
+                .extracting(response -> response.getHeader().getRevision() + " " + response.getFragment())
+                .containsExactly("2 false", "3 true", "3 false", "4 false");
     }
 
     @Test

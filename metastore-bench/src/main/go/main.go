@@ -26,10 +26,11 @@ func main() {
 	size := flag.Int("size", 6000, "production: bytes per object")
 	updates := flag.Int("updates", 100, "production: steady updates per second, and as many reads")
 	seconds := flag.Int("seconds", 40, "production: duration of the steady phase")
+	changes := flag.Int("leader-changes", 3, "production: leader changes per phase")
 	var config pairConfig
 	flag.StringVar(&config.etcd, "etcd", "etcd", "cutover, standby: the source's executable")
 	flag.IntVar(&config.sourceSize, "source-members", clusterSize, "cutover, standby: members of the source")
-	flag.IntVar(&config.standbySize, "members", clusterSize, "cutover, standby: members of the standby")
+	flag.IntVar(&config.standbySize, "members", clusterSize, "production: members; cutover, standby: members of the standby")
 	flag.IntVar(&config.megabytes, "megabytes", 100, "cutover, standby: initial data")
 	apiServer := flag.String("kube-apiserver", "kube-apiserver", "cutover: executable")
 	rate := flag.Int("rate", 1000, "standby: writes per second")
@@ -40,14 +41,14 @@ func main() {
 	scenario := map[string]func(*testbed) error{
 		"production": func(t *testbed) error {
 			load := roundConfig{objects: *objects, objectBytes: *size, interval: time.Second / time.Duration(*updates),
-				steadySeconds: *seconds, divisor: *divisor}
+				steadySeconds: *seconds, divisor: *divisor, size: config.standbySize, changes: *changes}
 			return runRound(t, flag.Args(), strings.Split(*phases, ","), load)
 		},
 		"cutover": func(t *testbed) error { return runCutover(t, config, *apiServer) },
 		"standby": func(t *testbed) error { return measureLag(t, config, *rate, *duration) },
 		"impact":  func(t *testbed) error { return measureImpact(t, config, *rate, *backlog, *duration) },
 	}[*name]
-	if flag.NArg() == 0 || min(*objects, *size, *updates, *seconds) < 1 ||
+	if flag.NArg() == 0 || min(*objects, *size, *updates, *seconds, *changes) < 1 ||
 		scenario == nil || min(*divisor, *rate, config.sourceSize, config.standbySize) < 1 || *duration < time.Second {
 		flag.Usage()
 		os.Exit(2)

@@ -88,7 +88,7 @@ func (r *round) writes() error {
 func (r *round) reconnect() error {
 	return r.beside("reconnect", func(context.Context, *clientv3.Client) error {
 		_, err := closedLoop(r.count(200), func(n int) bool { return n < r.count(600) }, func(n int) error {
-			return r.cluster.awaitReads([]*member{r.cluster.members[n%clusterSize]})
+			return r.cluster.awaitReads([]*member{r.cluster.members[n%r.size]})
 		})
 		return err
 	})

@@ -17,6 +17,8 @@ type roundConfig struct {
 	interval             time.Duration // between steady updates, and between steady reads
 	steadySeconds        int
 	divisor              int
+	size                 int // of the cluster
+	changes              int // of the leader, in each phase that measures them
 }
 
 // round runs phases on one cluster. docs/benchmarks.md describes them.
@@ -27,7 +29,7 @@ type round struct {
 }
 
 func runRound(t *testbed, command, names []string, config roundConfig) error {
-	c, err := newCluster(t, "m", clusterSize, command)
+	c, err := newCluster(t, "m", config.size, command)
 	if err != nil {
 		return err
 	}
@@ -46,6 +48,9 @@ func runRound(t *testbed, command, names []string, config roundConfig) error {
 		"connect": r.connect, "peak": r.peak, "restart": r.restart, "failover": r.failover,
 		"scans": r.scans, "lists": r.lists, "writes": r.writes, "reconnect": r.reconnect,
 		"snapshot": r.snapshot, "revoke": r.revoke, "delete": r.deleteRange, "overload": r.overload,
+	}
+	for _, change := range r.leaderChanges() {
+		phases[change.name] = func() error { return r.repeatChange(change) }
 	}
 	for _, name := range names {
 		phase, found := phases[name]
@@ -94,7 +99,7 @@ func (r *round) load() error {
 
 func (r *round) steady() error {
 	const endMarker = registryPrefix + "end"
-	watchResults := make(chan error, clusterSize)
+	watchResults := make(chan error, r.size)
 	for _, m := range r.cluster.members {
 		client, err := r.cluster.connect(m)
 		if err != nil {
@@ -112,7 +117,7 @@ func (r *round) steady() error {
 
 	// The marker is written repeatedly, because on a slow machine a watch may not have been created yet.
 	err := retry(20*time.Millisecond, func() error {
-		if len(watchResults) == clusterSize {
+		if len(watchResults) == r.size {
 			return nil
 		}
 		_, err := do(r.client, clientv3.OpPut(endMarker, ""))
@@ -169,7 +174,7 @@ func (r *round) restart() error {
 		}
 		total += millis
 	}
-	emit("restart-ms", total/clusterSize)
+	emit("restart-ms", total/float64(r.size))
 	time.Sleep(r.seconds(3))
 	stopUpdates()
 	(<-updates).emit("restart-update")

@@ -17,12 +17,19 @@ import picocli.CommandLine.Option;
 /** {@code production}: alternates rounds of the {@link GoDriver} between etcd and MetaStore. */
 @Command(
         name = "production",
-        description = "Measures three members with mutual TLS through etcd's Go client, alternating with etcd."
+        description = "Measures a cluster with mutual TLS through etcd's Go client, alternating with etcd."
                 + " Prints raw figures to standard error and Markdown tables to standard output. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class ProductionCommand extends DriverCommand {
-    private static final List<String> BASIC_PHASES =
-            List.of("idle", "load", "steady", "list", "connect", "peak", "restart", "failover");
+    private static final int MAX_MEMBERS = 9;
+
+    private static final List<String> ELECTION_PHASES =
+            List.of("leader-kill", "leader-freeze", "leader-stop", "move-leader");
+
+    private static final List<String> BASIC_PHASES = Stream.concat(
+                    Stream.of("idle", "load", "steady", "list", "connect", "peak", "restart", "failover"),
+                    ELECTION_PHASES.stream())
+            .toList();
 
     /** The phases that add data come last, so that they do not enlarge the snapshot. */
     private static final List<String> HEAVY_PHASES =
@@ -31,7 +38,8 @@ public final class ProductionCommand extends DriverCommand {
     private static final List<String> PHASES =
             Stream.concat(BASIC_PHASES.stream(), HEAVY_PHASES.stream()).toList();
 
-    private static final Map<String, List<String>> GROUPS = Map.of("heavy", HEAVY_PHASES, "all", PHASES);
+    private static final Map<String, List<String>> GROUPS =
+            Map.of("elections", ELECTION_PHASES, "heavy", HEAVY_PHASES, "all", PHASES);
 
     @Option(
             names = "--baseline",
@@ -53,6 +61,15 @@ public final class ProductionCommand extends DriverCommand {
     @Option(names = "--seconds", defaultValue = "40", description = "duration of the steady phase (${DEFAULT-VALUE})")
     private int seconds;
 
+    @Option(names = "--members", defaultValue = "3", description = "members of each cluster (${DEFAULT-VALUE})")
+    private int members;
+
+    @Option(
+            names = "--leader-changes",
+            defaultValue = "3",
+            description = "leader changes in each of the elections phases (${DEFAULT-VALUE})")
+    private int leaderChanges;
+
     @Option(names = "--no-etcd", description = "do not measure etcd")
     private boolean noEtcd;
 
@@ -63,7 +80,8 @@ public final class ProductionCommand extends DriverCommand {
             names = "--phases",
             split = ",",
             description =
-                    "any of ${DEFAULT-VALUE}, which are the default; snapshot, scans, lists, reconnect, revoke,"
+                    "any of ${DEFAULT-VALUE}, which are the default, or elections for the last four;"
+                            + " snapshot, scans, lists, reconnect, revoke,"
                             + " delete, writes and overload, or heavy for these eight; or all. Phases that read objects imply load.")
     private List<String> phases = new ArrayList<>(BASIC_PHASES);
 
@@ -72,13 +90,15 @@ public final class ProductionCommand extends DriverCommand {
 
     @Override
     int portCount() {
-        return 6;
+        return 2 * Math.max(0, Math.min(members, MAX_MEMBERS)); // checkOptions rejects other values
     }
 
     private void checkOptions() {
         if (rounds < 1) {
             throw new IllegalArgumentException("--rounds must be at least 1, not " + rounds);
         }
+        requireRange("--members", members, 3, MAX_MEMBERS);
+        requireRange("--leader-changes", leaderChanges, 1, 10_000);
         requireRange("--objects", objects, 1, 10_000_000);
         requireRange("--size", size, 1, 1 << 20);
         requireRange("--rate", rate, 1, 100_000);
@@ -127,6 +147,7 @@ public final class ProductionCommand extends DriverCommand {
         notes.add("rounds: " + rounds + "; cells are median (minimum..maximum), and ratios compare the medians");
         notes.add("load: " + objects + " objects of " + size + " bytes; steady: " + rate + " updates per second for "
                 + seconds + " s");
+        notes.add("members: " + members + "; leader changes per phase: " + leaderChanges);
         if (shortForm) {
             notes.add("short form: a tenth of the stated data and durations");
         }
@@ -147,6 +168,8 @@ public final class ProductionCommand extends DriverCommand {
                 "-objects=" + objects,
                 "-size=" + size,
                 "-updates=" + rate,
-                "-seconds=" + seconds);
+                "-seconds=" + seconds,
+                "-members=" + members,
+                "-leader-changes=" + leaderChanges);
     }
 }

@@ -42,6 +42,15 @@ record ProductionTable(Samples samples) {
             new Row("connect-ms", "New connection and one read, ms"),
             new Row("restart-update-errors", "Failed updates in a rolling restart"));
 
+    private static final List<Row> ELECTIONS = Stream.of(
+                    calls("leader-kill", "leader-kill"),
+                    calls("leader-freeze", "leader-freeze"),
+                    calls("leader-stop", "leader-stop"),
+                    calls("leader-stop-balanced", "leader-stop, clients of all members"),
+                    calls("move-leader", "move-leader"))
+            .flatMap(List::stream)
+            .toList();
+
     private static final List<Row> NEIGHBOURS = Stream.of(
                     beside("scans", true),
                     beside("lists", true),
@@ -63,6 +72,13 @@ record ProductionTable(Samples samples) {
             new Row("overload-after-read-p99-ms", "Read p99 5 s afterwards, ms"),
             new Row("overload-after-errors", "Failed requests 5 s afterwards"));
 
+    private static List<Row> calls(String figure, String label) {
+        return List.of(
+                new Row(figure + "-errors", label + ": failed calls"),
+                new Row(figure + "-slowest-ms", label + ": slowest call of the median change, ms"),
+                new Row(figure + "-max-ms", label + ": slowest call of all changes, ms"));
+    }
+
     /** @param repeats whether the heavy client sends requests for a fixed time */
     private static List<Row> beside(String phase, boolean repeats) {
         return List.of(
@@ -77,6 +93,7 @@ record ProductionTable(Samples samples) {
     String toMarkdown() {
         return table("Lower is better", HEADLINE)
                 + table("Other figures", DETAILS)
+                + table("Leader changes", ELECTIONS)
                 + table("Beside a heavy client", NEIGHBOURS)
                 + table("Overload", OVERLOAD);
     }

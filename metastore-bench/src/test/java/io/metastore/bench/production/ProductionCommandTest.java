@@ -88,10 +88,30 @@ class ProductionCommandTest {
         assertThat(run.out()).contains("| scans: read p99, ms | 1.00 | 2.00 | 2.00 | 3.00 | 0.67 |");
     }
 
+    @Test
+    void runsLeaderChangesAloneOnTheGivenCluster() throws IOException {
+        CommandRun run = run(
+                "echo leader-kill-slowest-ms $n; echo leader-stop-balanced-errors 0",
+                "--rounds=1",
+                "--phases=elections",
+                "--members=5",
+                "--leader-changes=30");
+
+        assertThat(Files.readAllLines(dir.resolve("driver.calls")))
+                .hasSize(2)
+                .allMatch(call -> call.contains(" -phases=leader-kill,leader-freeze,leader-stop,move-leader "))
+                .allMatch(call -> call.contains(" -members=5 -leader-changes=30 "));
+        assertThat(run.out())
+                .contains("| leader-kill: slowest call of the median change, ms | 1.00 | 2.00 | 2.00 |")
+                .contains("| leader-stop, clients of all members: failed calls | 0 | 0 | - |");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "--rounds=0, at least 1",
         "--rate=0, --rate must be 1 to",
+        "--members=2, --members must be 3 to 9",
+        "--leader-changes=0, --leader-changes must be 1 to",
         "--port=65535, 1 to 65530",
         "--phases=warm, not [warm]",
         "--no-etcd, cannot be combined"

@@ -112,21 +112,25 @@ final class Logins {
         }
         ByteString hash = user.map(User::getPassword).orElse(ByteString.EMPTY);
         return compare(new Client(from, name), new Guess(name, password, auth.revision()), hash, call)
-                .whenComplete((right, failure) -> waitingBytes.release(bytes));
+                .whenComplete((right, failure) -> waitingBytes.release(bytes))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        failure.getCause() instanceof CancellationException
+                                ? EtcdError.TOO_MANY_REQUESTS.exception()
+                                : failure));
     }
 
     private CompletableFuture<Boolean> compare(Client client, Guess guess, ByteString hash, Context call) {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
         CompletableFuture<Boolean> inFlight = comparing.putIfAbsent(guess, result);
         if (inFlight != null) {
-            // The login that began the shared check may have been cancelled.
+            // The login that began the shared check may have been skipped.
             return inFlight.exceptionallyCompose(
-                    failure -> failure.getCause() instanceof CancellationException && !call.isCancelled()
+                    failure -> failure.getCause() instanceof CancellationException && !isSkipped(client, guess, call)
                             ? compare(client, guess, hash, call)
                             : CompletableFuture.failedFuture(failure));
         }
         parts.passwords()
-                .matches(guess.password(), hash, client, call::isCancelled)
+                .matches(guess.password(), hash, client, () -> isSkipped(client, guess, call))
                 .whenComplete((right, failure) -> {
                     comparing.remove(guess);
                     if (failure == null) {
@@ -136,6 +140,11 @@ final class Logins {
                     }
                 });
         return result;
+    }
+
+    /** Checked again in the login's turn, because a burst arrives before any of its failures is recorded. */
+    private boolean isSkipped(Client client, Guess guess, Context call) {
+        return call.isCancelled() || parts.backoff().judge(client.address(), guess) == LoginBackoff.Verdict.TOO_SOON;
     }
 
     private CompletableFuture<AuthenticateResponse> issue(String user, AuthState auth) {

@@ -22,6 +22,12 @@ final class SourceAddresses {
 
     private static final String PEER = "peer ";
 
+    static final class NoneKnown extends IOException {
+        NoneKnown() {
+            super("the member runs without --standby-of, and does not know its address");
+        }
+    }
+
     private final Path file;
     private final List<String> configured;
     private volatile List<String> confirmed = List.of();
@@ -88,7 +94,7 @@ final class SourceAddresses {
     List<String> probe(List<String> ownUrls, Scope scope) throws IOException {
         List<String> clientUrls = clientUrls();
         if (clientUrls.isEmpty()) {
-            throw new IOException("the member runs without --standby-of, and does not know its address");
+            throw new NoneKnown();
         }
         List<InetSocketAddress> own =
                 ownUrls.stream().flatMap(SourceAddresses::resolve).toList();

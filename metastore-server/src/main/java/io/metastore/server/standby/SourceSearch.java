@@ -54,8 +54,11 @@ final class SourceSearch {
         Set<String> unchecked = new LinkedHashSet<>();
         try {
             unchecked.addAll(probe(scope));
+        } catch (SourceAddresses.NoneKnown unknown) {
+            notes.accept("The leader did not probe the source: " + unknown.getMessage() + ".");
         } catch (IOException failure) {
-            notes.accept("The leader did not probe the source: " + failure.getMessage() + ".");
+            throw new StandbyException("the leader cannot probe the source (" + failure.getMessage()
+                    + "): correct that, or add --ignore-source");
         }
         Optional<String> sign = accepting(unchecked).or(() -> firstSign(others, scope, unchecked, notes));
         if (sign.isEmpty()) {

@@ -20,9 +20,9 @@ record SchedulerLanes(ReadLane shortReads, FairLane longReads, FairLane largeRea
     static SchedulerLanes of(MemoryBudget memory, MemberThreads threads) {
         int cores = memory.cores();
         int started = cores + (int) Math.min(MAX_PAUSED_READS, memory.heapBytes() / HEAP_PER_PAUSED_READ);
-        // One client can use every core, and another still finds a free thread.
+        // Busy clients can use every core, and another still finds a free thread.
         FairLane brief = lane(threads, "read", cores + 1, cores);
-        FairLane lengthy = lane(threads, "long-read", started + 1, started);
+        FairLane lengthy = lane(threads, "long-read", started + started / 4 + 1, started);
         FairLane large = lane(threads, "large-read", memory.readThreads(), memory.readThreads());
         // Each running read gets one share, and the paused reads together another.
         long share = memory.heapBytes() / LONG_READS_DIVISOR / (cores + 1);
@@ -34,7 +34,7 @@ record SchedulerLanes(ReadLane shortReads, FairLane longReads, FairLane largeRea
                 first, lengthy, large, new Handshakes(lane(threads, "tls", cores, cores), System::nanoTime));
     }
 
-    static FairLane lane(MemberThreads threads, String role, int size, int perClient) {
-        return new FairLane(threads.pool(role, size, size), size, perClient, System::nanoTime);
+    static FairLane lane(MemberThreads threads, String role, int size, int shared) {
+        return new FairLane(threads.pool(role, size, size), size, shared, System::nanoTime);
     }
 }

@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Shares threads between clients. The next task is that of the client that has used the least time, so a flood queues
@@ -35,7 +36,7 @@ public final class FairLane {
 
     private final Executor pool;
     private final int threads;
-    private final int threadsPerClient;
+    private final int sharedThreads;
     private final LongSupplier nanoTime;
 
     // Guarded by this.
@@ -43,17 +44,23 @@ public final class FairLane {
     private final TreeSet<Flow> ready =
             new TreeSet<>(Comparator.<Flow>comparingLong(flow -> flow.usedNanos).thenComparingLong(flow -> flow.turn));
     private int workers;
+    private int running;
     private int queued;
     private long turns;
 
     /** The time that a client with an equal share would have used. New clients start here, so none can save up time. */
     private long fairNanos;
 
-    /** @param pool has at least {@code threads} threads */
-    public FairLane(Executor pool, int threads, int threadsPerClient, LongSupplier nanoTime) {
+    /**
+     * Creates a lane.
+     *
+     * @param pool has at least {@code threads} threads
+     * @param sharedThreads while this many are busy, the rest are kept for clients with no running task
+     */
+    public FairLane(Executor pool, int threads, int sharedThreads, LongSupplier nanoTime) {
         this.pool = pool;
         this.threads = threads;
-        this.threadsPerClient = threadsPerClient;
+        this.sharedThreads = sharedThreads;
         this.nanoTime = nanoTime;
     }
 
@@ -83,7 +90,7 @@ public final class FairLane {
                 flow.usedNanos = Math.max(flow.usedNanos, fairNanos);
                 requeue(flow);
             }
-            if (workers == threads || ready.isEmpty()) {
+            if (workers == threads || next() == null) {
                 return;
             }
             workers++;
@@ -96,11 +103,13 @@ public final class FairLane {
             Flow flow;
             Runnable task;
             synchronized (this) {
-                flow = Thread.currentThread().isInterrupted() ? null : ready.pollFirst();
+                flow = Thread.currentThread().isInterrupted() ? null : next();
                 if (flow == null) {
                     workers--;
                     return;
                 }
+                ready.remove(flow);
+                running++;
                 task = flow.tasks.remove();
                 queued--;
                 flow.running++;
@@ -114,7 +123,17 @@ public final class FairLane {
         }
     }
 
+    private @Nullable Flow next() {
+        for (Flow flow : ready) {
+            if (flow.running == 0 || running < sharedThreads) {
+                return flow;
+            }
+        }
+        return null;
+    }
+
     private synchronized void completed(Flow flow, long nanos) {
+        running--;
         ready.remove(flow);
         flow.usedNanos += nanos;
         fairNanos += nanos / flows.size();
@@ -126,7 +145,7 @@ public final class FairLane {
     }
 
     private void requeue(Flow flow) {
-        if (!flow.tasks.isEmpty() && flow.running < threadsPerClient) {
+        if (!flow.tasks.isEmpty()) {
             flow.turn = ++turns;
             ready.add(flow);
         }

@@ -52,6 +52,7 @@ public final class WriteWindow {
     private long waitingSince;
     private int inFlight;
     private long meanApplyNanos;
+    private long lastApplyNanos;
     private int samples;
 
     /** One write per round trip is timed. */
@@ -98,7 +99,10 @@ public final class WriteWindow {
         inFlight--;
         if (applyNanos >= 0) {
             samples = Math.min(samples + 1, SAMPLES);
-            meanApplyNanos += (applyNanos - meanApplyNanos) / samples;
+            // One long write says nothing about the next, so it counts in full only after another.
+            long sample = Math.min(applyNanos, Math.max(lastApplyNanos, SLICE_NANOS));
+            lastApplyNanos = applyNanos;
+            meanApplyNanos += (sample - meanApplyNanos) / samples;
         }
         if (write == timed) {
             timed = null;

@@ -97,6 +97,34 @@ class WorkConservationTest {
         }
     }
 
+    /** Each task starts the waiting threads, so that all tasks run at once. */
+    @Test
+    void twoBusyClientsLeaveTheSpareThreadToAThird() {
+        Queue<Runnable> starting = new ArrayDeque<>();
+        FairLane lane = new FairLane(starting::add, 5, 4, () -> now);
+        List<Integer> busyAtPage = new ArrayList<>();
+        boolean[] paged = {false};
+        Runnable scan = () -> {
+            busyThreads++;
+            while (!starting.isEmpty()) {
+                starting.remove().run();
+            }
+            if (!paged[0]) {
+                paged[0] = true;
+                lane.execute("pages", () -> busyAtPage.add(busyThreads));
+                starting.remove().run();
+            }
+            busyThreads--;
+        };
+        for (int i = 0; i < 20; i++) {
+            lane.execute(i % 2, scan);
+        }
+
+        starting.remove().run();
+
+        assertThat(busyAtPage).containsExactly(4);
+    }
+
     @Test
     void pageWaitsForOneSliceOfAnotherConnectionsScans() {
         ReadTurns turns = new ReadTurns(1, 1000);

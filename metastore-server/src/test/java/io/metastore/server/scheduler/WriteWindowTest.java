@@ -160,6 +160,18 @@ class WriteWindowTest implements WriteWindow.Pipeline {
         assertThat(log).hasSize(1);
     }
 
+    @Test
+    void oneLongApplyDoesNotThrottleTheNextWrites() {
+        roundTrip = 100 * MILLI;
+        submit(1, 2 * SECOND, 60 * SECOND);
+        run(3 * SECOND);
+
+        submit(20, STEP, SECOND);
+        run(3 * roundTrip);
+
+        assertThat(inTime).isEqualTo(21);
+    }
+
     @ParameterizedTest
     @CsvSource({"400, 1000", "4000, 5000"})
     void stallDropsNoWrite(long stallMillis, long timeoutMillis) {

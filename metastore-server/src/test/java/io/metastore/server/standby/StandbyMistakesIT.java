@@ -78,6 +78,7 @@ class StandbyMistakesIT {
         step("swap-addresses", this::swapAddresses);
         step("force-with-wrong-flags", this::forceWithWrongFlags);
         step("force-after-loss", this::forceAfterLoss);
+        step("force-after-power-loss", this::forceAfterPowerLoss);
         step("drop-flags-while-locked", this::dropFlagsWhileLocked);
         step("crash-during-promotion", this::crashDuringPromotion);
         run.rule("every copied key is served or restorable", this::requireCopiedKeys)
@@ -181,6 +182,18 @@ class StandbyMistakesIT {
 
     private void forceAfterLoss() throws Exception {
         sites.source.kill();
+        force();
+    }
+
+    @SuppressWarnings("try") // the port only has to stay open
+    private void forceAfterPowerLoss() throws Exception {
+        sites.source.kill();
+        try (var unused = SilentPort.at(String.valueOf(sites.source.clientUrl()))) {
+            force();
+        }
+    }
+
+    private void force() throws Exception {
         if (random.nextBoolean()) {
             sites.runStandby();
         }

@@ -38,9 +38,6 @@ import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.internal.StandbyRows;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -315,28 +312,17 @@ class StandbyTest {
                 .contains("The leader did not probe the source", "does not know its address");
     }
 
-    /** Linux drops connection requests while the accept queue is full, like a site without power. */
     @Test
     @EnabledOnOs(OS.LINUX)
+    @SuppressWarnings("try") // the port only has to stay open
     void forcesThePromotionAfterAPowerLossAndNamesTheUncheckedAddresses() throws Exception {
-        standby.addMember();
         follow();
         source.close();
-        standby.close();
-        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
-                Socket first = new Socket();
-                Socket second = new Socket()) {
-            first.connect(listener.getLocalSocketAddress());
-            second.connect(listener.getLocalSocketAddress());
-            String silent = "http://127.0.0.1:" + listener.getLocalPort();
-            standby.flags.put(Flag.STANDBY_OF, silent);
-            standby.start();
-
-            // An election can make the command repeat its request.
-            Eventually.answer(Client.BOUND, () -> assertThat(
-                                    ours.command("promote", "--force").text())
-                            .containsIgnoringCase("promoted at"))
-                    .containsAnyOf("Could not check the source: " + silent + " is silent", "Already promoted");
+        String url = source.urls().get(0);
+        try (var unused = SilentPort.at(url)) {
+            assertThat(ours.command("promote", "--force").text())
+                    .startsWith("Promoted")
+                    .contains("Could not check the source: " + url + " is silent");
         }
         assertThat(ours.keys(false)).containsExactly("a");
     }

@@ -111,7 +111,10 @@ class UpgradeIT {
         ProcessMember joiner = cluster.newLearner(ProcessMember::peerPort).runBy(earlier);
         new AdminClient(cluster.member(0)).addLearner(joiner);
         joiner.launch();
-        Eventually.await(TIMEOUT, joiner::logTail, () -> joiner.log().contains("etcdserver: not capable"));
+        // A release that knows the cluster's level refuses itself. The leader rejects an older one.
+        String refusal =
+                LEVEL >= FeatureLevel.PROFILES ? "start this member with a newer release" : "etcdserver: not capable";
+        Eventually.await(TIMEOUT, joiner::logTail, () -> joiner.log().contains(refusal));
         assertThat(joiner.hasBeenReady()).isFalse();
         joiner.kill();
         joiner.runBy(current).start();

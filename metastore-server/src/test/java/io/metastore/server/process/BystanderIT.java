@@ -38,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
@@ -105,6 +106,8 @@ class BystanderIT {
                 .build());
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
         credentials.put(TOKEN, auth.authenticate(login("root", PASSWORD)).getToken());
+        // The first HTTPS request loads the JDK's TLS classes on both sides.
+        assertThat(get("/health", 60)).startsWith("HTTP/1.1 200");
     }
 
     @AfterEach
@@ -135,7 +138,7 @@ class BystanderIT {
         assertBystanderIsServed();
 
         assertThat(flood).isNotDone();
-        assertThat(get("/metrics")).containsPattern("grpc_code=\"Canceled\".*} [1-9]");
+        assertThat(get("/metrics", 60)).containsPattern("grpc_code=\"Canceled\".*} [1-9]");
     }
 
     @Test
@@ -194,22 +197,30 @@ class BystanderIT {
                 () -> AuthGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
                         .authenticate(login("root", PASSWORD)));
+        LongSummaryStatistics millis = new LongSummaryStatistics();
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(RUN_SECONDS);
         while (System.nanoTime() - end < 0) {
             for (var check : checks) {
+                long start = System.nanoTime();
                 check.call();
+                millis.accept(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
                 renewals.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
                 assertThat(ttls.poll(SECONDS, TimeUnit.SECONDS))
                         .as("the renewed TTL")
                         .isEqualTo(SECONDS);
             }
         }
+        System.out.println("milliseconds per check: " + millis);
     }
 
     private String get(String path) throws IOException {
+        return get(path, SECONDS);
+    }
+
+    private String get(String path, int seconds) throws IOException {
         try (Socket socket = tls.getSocketFactory()
                 .createSocket("127.0.0.1", URI.create(member.clientUrl()).getPort())) {
-            socket.setSoTimeout(SECONDS * 1000);
+            socket.setSoTimeout(seconds * 1000);
             socket.getOutputStream()
                     .write(("GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
                             .getBytes(US_ASCII));

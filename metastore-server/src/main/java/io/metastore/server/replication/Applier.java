@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +61,6 @@ public final class Applier implements ReplicatedStateMachine {
     /** Start time of the current apply call; 0 while idle. */
     private volatile long workingSince;
 
-    private final AtomicLong appliedCommands = new AtomicLong();
     private volatile boolean loading;
 
     private @Nullable EntryListener entryListener;
@@ -145,7 +143,6 @@ public final class Applier implements ReplicatedStateMachine {
             if (entryListener != null) {
                 entryListener.applied(entry.index(), entry.term(), entry.data());
             }
-            appliedCommands.addAndGet(commands.size());
             since = slow.executed(since, commands);
             if (entry.index() < last.index() && state.isBatchLarge()) {
                 // Commit between entries. A larger batch would be written in chunks with undo data, which is slower.
@@ -199,10 +196,6 @@ public final class Applier implements ReplicatedStateMachine {
     public boolean hasWorkedFor(Duration time) {
         long since = workingSince;
         return since != 0 && System.nanoTime() - since >= time.toNanos();
-    }
-
-    long appliedCommands() {
-        return appliedCommands.get();
     }
 
     WorkClocks clocks() {

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class Proposer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
 
-    /** etcd's bound between committed and applied index before it refuses (etcd: maxGapBetweenApplyAndCommitIndex). */
+    /** Writes are refused once apply has lagged this far for a request timeout (etcd: maxGapBetweenApplyAndCommitIndex). */
     private static final long MAX_GAP_ENTRIES = 5000;
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(10);
@@ -59,6 +59,8 @@ public final class Proposer implements AutoCloseable {
     private final Queue<CommandProposal> pending = new ConcurrentLinkedQueue<>();
     private final Queue<CommandProposal> parked = new ConcurrentLinkedQueue<>();
     private volatile boolean closed;
+    private volatile boolean behind;
+    private volatile long behindSinceNanos;
     private final LongAdder failures = new LongAdder();
     private final RequestMetrics metrics;
     private final RetryTimer retries;
@@ -114,7 +116,7 @@ public final class Proposer implements AutoCloseable {
                 ? null
                 : batchers.computeIfAbsent(context, loop -> new EntryBatcher(loop, this::propose));
         // Checked once per entry, because it can take the node lock.
-        if ((batcher == null || batcher.isEmpty()) && isBehind()) {
+        if ((batcher == null || batcher.isEmpty()) && isOverloaded()) {
             listener.failed(EtcdError.TOO_MANY_REQUESTS.exception());
         } else if (batcher != null) {
             batcher.add(command, size, listener);
@@ -141,8 +143,20 @@ public final class Proposer implements AutoCloseable {
         }
     }
 
-    private boolean isBehind() {
-        return raft.isBehind(MAX_GAP_ENTRIES);
+    /** One long apply also opens a gap, which is no overload. Races between event loops only shift the start slightly. */
+    private boolean isOverloaded() {
+        if (!raft.isBehind(MAX_GAP_ENTRIES)) {
+            if (behind) {
+                behind = false;
+            }
+            return false;
+        }
+        long now = System.nanoTime();
+        if (!behind) {
+            behindSinceNanos = now;
+            behind = true;
+        }
+        return now - behindSinceNanos >= timeoutNanos;
     }
 
     /** Whether the command exceeds the size limit. */

@@ -6,7 +6,6 @@ import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.StoreUnavailableException;
 import io.metastore.server.config.BackupConfig;
-import io.metastore.storage.internal.Pacer;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.time.Duration;
@@ -180,8 +179,7 @@ final class SnapshotLoop implements Runnable {
             awaitIncrements(chain, source);
             directory.requireSpace(source.totalBytes());
             Location file = chain.directory().resolve(FullSnapshot.name(source.index(), clock.millis()));
-            Pacer pacer = new Pacer(state::appliedIndex);
-            source.write(file, bytes -> pacer.pace());
+            source.write(file, bytes -> {});
             directory.markLatest(chain.directory());
             chain.addSnapshot(file, source.index());
             LOG.info("saved backup snapshot path={} bytes={}", file, source.totalBytes());

@@ -727,7 +727,7 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <test>UpgradeIT</test>
+                  <test>UpgradeIT,MixedReleasesIT</test>
                   <reportNameSuffix>upgrade</reportNameSuffix>
                   <systemPropertyVariables>
                     <upgrade.from>${project.basedir}/../target/earlier-release/bin/etcd</upgrade.from>

@@ -5,7 +5,12 @@ on:
     branches: [main]
     tags: ['v*']
   pull_request:
+  schedule:
+    - cron: '17 1 * * *'
   workflow_dispatch:
+    inputs:
+      nightly-seed:
+        description: Also run the nightly profile, with this seed
 
 permissions:
   contents: read
@@ -38,6 +43,34 @@ jobs:
           java-version: 17
           cache: maven
       - run: ./mvnw -B verify
+
+  nightly:
+    if: github.event_name == 'schedule' || inputs.nightly-seed
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    env:
+      SEED: ${{ inputs.nightly-seed }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # upgrade tests build earlier releases
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      - run: sudo apt-get update && sudo apt-get install -y xfsprogs
+      - run: .ci/install-etcd target/etcd
+      - name: Run the fault tests as root, which disk faults need
+        run: |
+          seed=${SEED:-$SRANDOM}
+          echo "Nightly seed: $seed" | tee -a "$GITHUB_STEP_SUMMARY"
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "METASTORE_ETCD_BIN=$PWD/target/etcd" METASTORE_REQUIRE_BINARIES=1 \
+            ./mvnw -B verify -Pnightly -pl metastore-server -am "-Dseed=$seed"
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: nightly-reports
+          path: |
+            metastore-server/target/faults-*.md
+            metastore-server/target/failsafe-reports/
 
   # Runs for every change, so that a tag does not find the release broken.
   release:

@@ -2,7 +2,7 @@ package io.metastore.server.process;
 
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -44,7 +44,7 @@ public final class LoadClient implements Runnable {
     private final int client;
     private final String name;
     private final int member;
-    private final ManagedChannel channel;
+    private final Channel channel;
     private final Function<String, Message> requests;
     private final Consumer<Call> listener;
     private final Options options;
@@ -71,7 +71,7 @@ public final class LoadClient implements Runnable {
             int client,
             String name,
             int member,
-            ManagedChannel channel,
+            Channel channel,
             Function<String, Message> requests,
             Consumer<Call> listener,
             Options options) {

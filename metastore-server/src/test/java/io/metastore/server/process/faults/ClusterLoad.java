@@ -2,8 +2,10 @@ package io.metastore.server.process.faults;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
@@ -30,6 +32,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -60,6 +63,7 @@ final class ClusterLoad implements AutoCloseable {
 
     private final Random random;
     private final Pace pace;
+    private final CallRecorder recorder = new CallRecorder();
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final List<ClientLink> links = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
@@ -93,15 +97,23 @@ final class ClusterLoad implements AutoCloseable {
         links.stream().map(ClientLink::channel).forEach(watchChannels::add);
         leadership = new Leadership(channels);
         for (int i = 0; i < size; i++) {
-            probes.add(onDemand(size * (CLIENTS_PER_MEMBER + 1) + i, "probe" + i, i));
-            transactions.add(onDemand(size * (CLIENTS_PER_MEMBER + 2) + i, "past" + i, i));
+            probes.add(onDemand(size * (CLIENTS_PER_MEMBER + 1) + i, "probe" + i, i, channels.get(i)));
+            transactions.add(onDemand(
+                    size * (CLIENTS_PER_MEMBER + 2) + i,
+                    "past" + i,
+                    i,
+                    recorder.recording("compactions", i, channels.get(i), EtcdError.COMPACTED)));
         }
-        compactions = new CompactionClient(random.nextLong(), cluster.members(), watches, transactions);
+        compactions = new CompactionClient(random.nextLong(), cluster.members(), watches, transactions, recorder);
         threads.add(new Thread(compactions, "compactions"));
+        // These leases are so short that they can expire between two calls.
+        List<Channel> leaseChannels = IntStream.range(0, size)
+                .mapToObj(i -> recorder.recording("leases", i, channels.get(i), EtcdError.LEASE_NOT_FOUND))
+                .toList();
         for (int i = 0; leases && i < size; i++) {
-            LoadClient puts = onDemand(size * CLIENTS_PER_MEMBER + i, "lease" + i, i);
+            LoadClient puts = onDemand(size * CLIENTS_PER_MEMBER + i, "lease" + i, i, leaseChannels.get(i));
             leasePuts.add(puts);
-            LeaseClient client = new LeaseClient(i, random.nextLong(), channels, puts);
+            LeaseClient client = new LeaseClient(i, random.nextLong(), leaseChannels, puts);
             leaseClients.add(client);
             threads.add(new Thread(client, "lease-" + i));
         }
@@ -119,18 +131,23 @@ final class ClusterLoad implements AutoCloseable {
         for (int i = 0; i < size; i++) {
             int client = size * (CLIENTS_PER_MEMBER + 3) + i;
             ObjectWorkload objects = new ObjectWorkload(random.nextLong(), client);
-            run("objects", client, objects::next, objects::onResult);
+            run("objects", client, objects::next, objects::onResult, EtcdError.COMPACTED);
         }
         threads.add(new Thread(this::maintainWatches, "watches"));
     }
 
-    private void run(String workload, int client, Function<String, Message> requests, Consumer<Call> listener) {
+    private void run(
+            String workload,
+            int client,
+            Function<String, Message> requests,
+            Consumer<Call> listener,
+            EtcdError... expected) {
         int member = client % channels.size();
         LoadClient runner = new LoadClient(
                 client,
                 "c" + client,
                 member,
-                channels.get(member),
+                recorder.recording(workload, member, channels.get(member), expected),
                 requests,
                 call -> {
                     count(member, call);
@@ -142,12 +159,12 @@ final class ClusterLoad implements AutoCloseable {
         threads.add(new Thread(runner, "load-" + client));
     }
 
-    private LoadClient onDemand(int client, String name, int member) {
+    private LoadClient onDemand(int client, String name, int member, Channel channel) {
         return new LoadClient(
                 client,
                 name,
                 member,
-                channels.get(member),
+                channel,
                 id -> {
                     throw new IllegalStateException("an on-demand client generates no requests");
                 },
@@ -182,6 +199,10 @@ final class ClusterLoad implements AutoCloseable {
         return pace;
     }
 
+    CallRecorder recorder() {
+        return recorder;
+    }
+
     Leadership leadership() {
         return leadership;
     }
@@ -189,6 +210,14 @@ final class ClusterLoad implements AutoCloseable {
     /** Returns the number of potentially mutating calls that the member has acknowledged. */
     long acknowledgedWrites(int member) {
         return acknowledgedWrites.get(member);
+    }
+
+    /** True once each member has acknowledged a write after this call. */
+    BooleanSupplier allServeFromNow() {
+        long[] before = IntStream.range(0, channels.size())
+                .mapToLong(acknowledgedWrites::get)
+                .toArray();
+        return () -> IntStream.range(0, before.length).allMatch(i -> acknowledgedWrites.get(i) > before[i]);
     }
 
     /** Waits until the cluster has acknowledged {@code more} additional writes, or until {@code timeout} elapses. */
@@ -248,6 +277,11 @@ final class ClusterLoad implements AutoCloseable {
 
     ManagedChannel channel(int member) {
         return channels.get(member);
+    }
+
+    /** Returns the member's second channel, which carries the watches. */
+    ManagedChannel watchChannel(int member) {
+        return watchChannels.get(member);
     }
 
     /** Returns the calls by workload. Call it after {@link #stop}. */

@@ -1,6 +1,7 @@
 package io.metastore.server.process.faults;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.CompactionRequest;
@@ -35,6 +36,7 @@ final class CompactionClient implements Runnable {
     private final List<ProcessMember> members;
     private final List<ResumingWatch> history;
     private final List<LoadClient> transactions;
+    private final CallRecorder recorder;
     private final List<RecordedWatch> watches = new ArrayList<>();
     private volatile long revision = 1;
     private volatile boolean stopped;
@@ -46,7 +48,12 @@ final class CompactionClient implements Runnable {
      * @param transactions one dedicated client per member
      */
     CompactionClient(
-            long seed, List<ProcessMember> members, List<ResumingWatch> history, List<LoadClient> transactions) {
+            long seed,
+            List<ProcessMember> members,
+            List<ResumingWatch> history,
+            List<LoadClient> transactions,
+            CallRecorder recorder) {
+        this.recorder = recorder;
         this.random = new Random(seed);
         this.members = members;
         this.history = history;
@@ -75,7 +82,7 @@ final class CompactionClient implements Runnable {
             // events, so the watch reads from the compacted store.
             ManagedChannel channel = members.get(member).channel();
             try {
-                if (compact(channel)) {
+                if (compact(recorder.recording("compactions", member, channel))) {
                     watchFromCompactRevision(channel);
                     readCompactedRevision(member);
                 }
@@ -87,7 +94,7 @@ final class CompactionClient implements Runnable {
     }
 
     /** Compacts at a newer revision, if there is one. Returns true if the member acknowledges it. */
-    private boolean compact(ManagedChannel channel) {
+    private boolean compact(Channel channel) {
         // Compact only revisions that all watches have received, because compaction erases them.
         long known =
                 history.stream().mapToLong(ResumingWatch::lastRevision).min().orElse(revision);

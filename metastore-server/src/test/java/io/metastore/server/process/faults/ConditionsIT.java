@@ -18,18 +18,22 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Three members with mutual TLS pass an operator's routine under a {@link Condition}, within their memory budget. By
- * default the seed selects one condition and two steps. {@code -Dcondition=NAME} runs all steps, and {@code
- * -Dconditions=all} does so under every condition. {@code -Dconditions.etcd=true} runs etcd instead, as a control.
+ * Three members with mutual TLS pass leader changes and an operator's routine under a {@link Condition}, within their
+ * memory budget. By default a sample runs: the slow disk, many cores, and one more condition that the seed selects.
+ * {@code -Dcondition=NAME} runs all steps, and {@code -Dconditions=all} does so under every condition. {@code
+ * -Dconditions.etcd=true} runs etcd instead, as a control.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("faults")
@@ -45,14 +49,40 @@ class ConditionsIT {
             FaultKind.ROLLING_RESTART,
             FaultKind.REPLACE_MEMBER,
             FaultKind.INSTALL_SNAPSHOT);
+    private static final List<FaultKind> LEADER_CHANGES = List.of(
+            FaultKind.HICCUP,
+            FaultKind.LEADER_ELECTED_AGAIN,
+            FaultKind.LATE_FORWARDS,
+            FaultKind.PAUSE_LEADER,
+            FaultKind.LEADER_ALONE);
 
     static List<Condition> conditions() {
+        if (!SAMPLE) {
+            return Condition.requested();
+        }
         List<Condition> all = List.copyOf(EnumSet.complementOf(EnumSet.of(Condition.NONE)));
-        return ALL ? all : List.of(SAMPLE ? all.get(new Random(SEED).nextInt(all.size())) : Condition.selected());
+        Condition drawn = all.get(new Random(SEED).nextInt(all.size()));
+        return Stream.of(Condition.FSYNC_400MS, Condition.CORES_128_256MIB, drawn)
+                .distinct()
+                .toList();
+    }
+
+    private static List<FaultStep> schedule(Condition condition) {
+        if (!SAMPLE) {
+            List<FaultKind> all =
+                    Stream.concat(ROUTINE.stream(), LEADER_CHANGES.stream()).toList();
+            return FaultStep.schedule(SEED, all.size(), all);
+        }
+        return switch (condition) {
+            case FSYNC_400MS -> FaultStep.inOrder(SEED, List.of(FaultKind.KILL_LEADER));
+            case CORES_128_256MIB -> FaultStep.inOrder(SEED, LEADER_CHANGES);
+            default -> FaultStep.schedule(SEED, 2, ROUTINE);
+        };
     }
 
     @ParameterizedTest
     @MethodSource("conditions")
+    @Execution(ExecutionMode.CONCURRENT)
     void routineKeepsOneHistoryWithinTheBudget(
             Condition condition, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) {
         ProcFs.assumeMounted();
@@ -63,13 +93,7 @@ class ConditionsIT {
                 : Binaries.metastore().withFlags("--memory-budget=" + budget);
         TestCa ca = new TestCa(directory, "cluster");
         TestCa.Issued issued = ca.issue("member");
-        FaultRound.Plan plan = new FaultRound.Plan(
-                3,
-                SEED,
-                FaultStep.schedule(SEED, SAMPLE ? 2 : ROUTINE.size(), ROUTINE),
-                true,
-                true,
-                FaultContext.WORK_TIMEOUT);
+        FaultRound.Plan plan = new FaultRound.Plan(3, SEED, schedule(condition), true, true, FaultContext.WORK_TIMEOUT);
         FaultReport report = new FaultReport();
         AtomicLong peakBytes = new AtomicLong();
         ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor();
@@ -85,7 +109,7 @@ class ConditionsIT {
         } finally {
             sampler.shutdownNow();
         }
-        System.out.printf("%s: peak anonymous memory %d MiB, %s%n", condition, peakBytes.get() >> 20, report.summary());
+        System.out.printf("%s: peak anonymous memory %d MiB, %s%n", condition, peakBytes.get() >> 20, report);
 
         assertThat(report.violations()).as("%s", report).isEmpty();
         assertThat(peakBytes.get()).as("peak anonymous memory").isBetween(1L, budget);

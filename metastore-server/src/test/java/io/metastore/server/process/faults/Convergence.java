@@ -103,6 +103,7 @@ final class Convergence {
                 .getLeasesList()
                 .stream()
                 .map(LeaseStatus::getID)
+                .filter(id -> !SessionClients.LEASES.contains(id))
                 .sorted()
                 .toList();
     }

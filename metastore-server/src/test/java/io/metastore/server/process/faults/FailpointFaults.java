@@ -73,7 +73,7 @@ final class FailpointFaults {
      * machine.
      */
     private boolean awaitReached(Trap trap) {
-        BooleanSupplier allServe = context.allServeFromNow();
+        BooleanSupplier allServe = context.load().allServeFromNow();
         Eventually.holds(FaultContext.WORK_TIMEOUT, () -> trap.isReached() || allServe.getAsBoolean());
         return Eventually.holds(REACH_TIMEOUT, trap::isReached);
     }

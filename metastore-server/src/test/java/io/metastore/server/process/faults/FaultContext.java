@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -33,11 +32,17 @@ final class FaultContext {
 
     private final ProcessCluster cluster;
     private final ClusterLoad load;
+    private final ErrorAudit errors;
     private final List<Violation> violations = new ArrayList<>();
 
-    FaultContext(ProcessCluster cluster, ClusterLoad load) {
+    FaultContext(ProcessCluster cluster, ClusterLoad load, ErrorAudit errors) {
         this.cluster = cluster;
         this.load = load;
+        this.errors = errors;
+    }
+
+    ErrorAudit errors() {
+        return errors;
     }
 
     ClusterLoad load() {
@@ -146,12 +151,6 @@ final class FaultContext {
     /** Waits until all members serve, running the action repeatedly meanwhile. */
     void awaitAllServe(FaultStep step, Runnable action) {
         awaitWrites(step, voters(), Rule.SERVES_AFTER_HEALING, action);
-    }
-
-    /** True once each member has acknowledged a write after this call. */
-    BooleanSupplier allServeFromNow() {
-        Map<Integer, Long> before = acknowledgedWrites(voters());
-        return () -> before.keySet().stream().allMatch(member -> load.acknowledgedWrites(member) > before.get(member));
     }
 
     private void awaitWrites(FaultStep step, Set<Integer> members, Rule rule, Runnable action) {

@@ -10,6 +10,12 @@ enum FaultKind {
     KILL_ALL,
     PAUSE_LEADER,
     PAUSE_FOLLOWER,
+    /** All followers pause for less than an election timeout, so commits stall briefly. */
+    HICCUP,
+    /** The leadership moves to a follower and back. */
+    LEADER_ELECTED_AGAIN,
+    /** The writes that a follower forwards reach the leader when it leads again, several terms later. */
+    LATE_FORWARDS,
     LEADER_ALONE,
     FOLLOWER_ALONE,
     /** The leader's outgoing messages are dropped; incoming ones arrive. */

@@ -17,6 +17,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** The faults, observations and checks of one or more rounds. Not thread-safe. */
 final class FaultReport {
@@ -25,6 +26,7 @@ final class FaultReport {
     private final Map<Failpoint, Integer> hits = new EnumMap<>(Failpoint.class);
     private final Map<String, Map<Outcome, Integer>> calls = new LinkedHashMap<>();
     private final Map<String, Map<Outcome, Integer>> callsByWorkload = new LinkedHashMap<>();
+    private final Map<String, Long> errors = new TreeMap<>();
     private final Map<String, Long> checks = new LinkedHashMap<>();
     private final List<Violation> violations = new ArrayList<>();
     private int rounds;
@@ -50,6 +52,7 @@ final class FaultReport {
         round.hits.forEach((failpoint, times) -> hits.merge(failpoint, times, Integer::sum));
         round.calls.forEach((request, outcomes) -> merge(calls, request, outcomes));
         round.callsByWorkload.forEach((workload, outcomes) -> merge(callsByWorkload, workload, outcomes));
+        addErrors(round.errors);
         round.checks.forEach(this::addChecks);
         round.violations.forEach(
                 found -> violations.add(new Violation(found.rule(), "seed %d: %s".formatted(seed, found.detail()))));
@@ -90,6 +93,11 @@ final class FaultReport {
                 .flatMap(record -> record.responses().stream())
                 .mapToLong(WatchResponse::getEventsCount)
                 .sum();
+    }
+
+    /** Counts failed calls by kind. */
+    void addErrors(Map<String, Long> counts) {
+        counts.forEach((kind, number) -> errors.merge(kind, number, Long::sum));
     }
 
     void addChecks(String label, long number) {
@@ -184,6 +192,8 @@ final class FaultReport {
         calls.forEach((request, outcomes) -> line(text, "| %s | %s |", request, outcomes));
         table(text, "workload", "outcomes");
         callsByWorkload.forEach((workload, outcomes) -> line(text, "| %s | %s |", workload, outcomes));
+        table(text, "verdict, call and error", "number");
+        errors.forEach((kind, number) -> line(text, "| %s | %d |", kind, number));
         table(text, "checked", "number");
         checks.forEach((label, number) -> line(text, "| %s | %d |", label, number));
         try {
@@ -211,6 +221,7 @@ final class FaultReport {
                 effects.get(effects.size() - 1)));
         calls.forEach((request, outcomes) -> line(text, "  %-26s %s", request, outcomes));
         callsByWorkload.forEach((workload, outcomes) -> line(text, "  %-26s %s", "for " + workload, outcomes));
+        errors.forEach((kind, number) -> line(text, "  %6d %s", number, kind));
         checks.forEach((label, number) -> line(text, "  %-26s %d", label, number));
         line(text, "  %-26s %d", "violations", violations.size());
         violations.stream().limit(20).forEach(violation -> line(text, "    %s", violation));

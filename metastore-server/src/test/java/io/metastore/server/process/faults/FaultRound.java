@@ -56,6 +56,7 @@ final class FaultRound {
     private final Plan plan;
     private final Pace pace;
     private final FaultReport report;
+    private ErrorPolicy errorPolicy;
 
     /** The running members: all of them, unless one exited unexpectedly. */
     private final List<Integer> serving;
@@ -82,8 +83,15 @@ final class FaultRound {
         this.plan = plan;
         this.pace = new Pace(plan.eased());
         this.report = report;
+        this.errorPolicy = program.isMetaStore() ? ErrorPolicy.WITHOUT_QUORUM : ErrorPolicy.DURING_FAULTS;
         this.serving =
                 new ArrayList<>(IntStream.range(0, plan.members()).boxed().toList());
+    }
+
+    /** Overrides the default, which is the strictest policy that the program promises. */
+    FaultRound allowingErrors(ErrorPolicy policy) {
+        errorPolicy = policy;
+        return this;
     }
 
     /** Records the injected faults and any violations in the report. */
@@ -104,10 +112,14 @@ final class FaultRound {
             machines.configure(cluster);
             cluster.start();
             startLearners(cluster, network);
-            try (ClusterLoad load = new ClusterLoad(cluster, plan.seed(), plan.leases(), pace)) {
+            try (ClusterLoad load = new ClusterLoad(cluster, plan.seed(), plan.leases(), pace);
+                    ErrorAudit errors = new ErrorAudit(errorPolicy, cluster.members(), load, directory)) {
                 load.start();
+                errors.start();
                 load.awaitWrites(MIN_WRITES, plan.recoveryTimeout());
-                Nemesis nemesis = new Nemesis(new FaultContext(cluster, load), network, machines, program, directory);
+                errors.recover();
+                Nemesis nemesis =
+                        new Nemesis(new FaultContext(cluster, load, errors), network, machines, program, directory);
                 try {
                     if (runSchedule(nemesis, cluster)) {
                         load.awaitWrites(MIN_WRITES, plan.recoveryTimeout());
@@ -120,6 +132,7 @@ final class FaultRound {
                     report.addKilled(nemesis.killed());
                 }
                 load.stop();
+                errors.finish(report);
                 checkLearners(cluster, check(load));
             }
         }
@@ -135,11 +148,17 @@ final class FaultRound {
     private boolean runSchedule(Nemesis nemesis, ProcessCluster cluster) {
         for (FaultStep step : plan.schedule()) {
             try {
+                long began = System.nanoTime();
                 pace.burst();
                 String effect = nemesis.run(step);
                 report.addInjection(step.kind(), effect);
                 step.failpoint().ifPresent(report::addHit);
-                System.out.printf("seed %d, %s: %s%n", plan.seed(), step, effect);
+                System.out.printf(
+                        "seed %d, %s, %d s: %s%n",
+                        plan.seed(),
+                        step,
+                        Duration.ofNanos(System.nanoTime() - began).toSeconds(),
+                        effect);
             } catch (AssertionError failure) {
                 String description = step + ": " + failure.getMessage();
                 if (findServing(cluster, description)) {

@@ -24,7 +24,7 @@ final class FaultSeries {
 
     private final String name;
     private final int snapshotCount;
-    private final long firstSeed = Long.getLong("faults.seed", System.nanoTime() & 0xffff_ffffL);
+    private final long firstSeed = Long.getLong("faults.seed", Long.getLong("seed", System.nanoTime() & 0xffff_ffffL));
 
     FaultSeries(String name, int snapshotCount) {
         this.name = name;

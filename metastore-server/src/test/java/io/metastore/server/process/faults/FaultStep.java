@@ -25,6 +25,11 @@ record FaultStep(
         return new Random(delay.toMillis() * 10_000 + duration.toMillis());
     }
 
+    /** Returns this step with the member after the leader as its follower. */
+    FaultStep atNextMember() {
+        return new FaultStep(kind, duration, delay, 0, reset, failpoint);
+    }
+
     /** Returns a schedule determined by the seed, in which every kind occurs once before any repeats. */
     static List<FaultStep> schedule(long seed, int steps, Collection<FaultKind> possible) {
         Random random = new Random(seed);

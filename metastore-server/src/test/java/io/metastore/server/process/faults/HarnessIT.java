@@ -36,7 +36,7 @@ class HarnessIT {
 
     @Test
     void threeMemberEtcdClusterHasNoViolations() {
-        FaultReport report = round(Binaries.etcd(), 0);
+        FaultReport report = round(Binaries.etcd(), ErrorPolicy.DURING_FAULTS, 0);
 
         assertThat(report.operations()).isPositive();
         assertThat(report.violations()).as("%s", report).isEmpty();
@@ -47,8 +47,9 @@ class HarnessIT {
     void detectsViolationsInAnOldEtcdCluster() {
         Program old = Binaries.oldEtcd();
 
-        assertThat(IntStream.range(0, MAX_ROUNDS).anyMatch(number -> round(old, number).violations().stream()
-                        .anyMatch(found -> found.rule() == Rule.WATCH_PROGRESS_IS_A_BOOKMARK)))
+        assertThat(IntStream.range(0, MAX_ROUNDS)
+                        .anyMatch(number -> round(old, ErrorPolicy.ANY, number).violations().stream()
+                                .anyMatch(found -> found.rule() == Rule.WATCH_PROGRESS_IS_A_BOOKMARK)))
                 .as("a progress notification overtakes events")
                 .isTrue();
     }
@@ -61,20 +62,23 @@ class HarnessIT {
                 MemberMachines machines = MemberMachines.create(directory, 3, List.of(step));
                 ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3)) {
             cluster.members().forEach(network::proxyOf); // unused: no member advertises its proxy
-            try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false, new Pace(false))) {
-                Nemesis nemesis =
-                        new Nemesis(new FaultContext(cluster, load), network, machines, Binaries.etcd(), directory);
+            try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false, new Pace(false));
+                    ErrorAudit errors = new ErrorAudit(ErrorPolicy.ANY, cluster.members(), load, directory)) {
+                Nemesis nemesis = new Nemesis(
+                        new FaultContext(cluster, load, errors), network, machines, Binaries.etcd(), directory);
 
                 assertThatThrownBy(() -> nemesis.run(step)).hasMessageContaining("blocks traffic");
             }
         }
     }
 
-    private FaultReport round(Program program, int number) {
+    private FaultReport round(Program program, ErrorPolicy errors, int number) {
         FaultReport report = new FaultReport();
         FaultRound.Plan plan = new FaultRound.Plan(
                 FaultRound.MEMBERS, SEED, FaultStep.inOrder(SEED, HARMLESS), true, false, RECOVERY_TIMEOUT);
-        new FaultRound(program, directory.resolve("round-" + number), plan, report).run();
+        new FaultRound(program, directory.resolve("round-" + number), plan, report)
+                .allowingErrors(errors)
+                .run();
         System.out.println(program.name() + ": " + report);
         return report;
     }

@@ -2,7 +2,7 @@ package io.metastore.server.process.faults;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
@@ -33,12 +33,12 @@ final class LeaseClient implements Runnable {
 
     private final int client;
     private final Random random;
-    private final List<ManagedChannel> channels;
+    private final List<Channel> channels;
     private final LoadClient puts;
     private final List<LeaseUse> leases = new ArrayList<>();
     private volatile boolean stopped;
 
-    LeaseClient(int client, long seed, List<ManagedChannel> channels, LoadClient puts) {
+    LeaseClient(int client, long seed, List<Channel> channels, LoadClient puts) {
         this.client = client;
         this.random = new Random(seed);
         this.channels = channels;
@@ -133,7 +133,7 @@ final class LeaseClient implements Runnable {
         return LeaseGrpc.newBlockingStub(anyChannel()).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
     }
 
-    private ManagedChannel anyChannel() {
+    private Channel anyChannel() {
         return channels.get(random.nextInt(channels.size()));
     }
 

@@ -28,6 +28,13 @@ final class MaintenanceFaults {
     }
 
     String transferLeadership(FaultStep step, int target) {
+        moveLeader(step, target);
+        context.awaitAllServe(step);
+        return "member " + target + " is the leader";
+    }
+
+    /** Returns once all members report the target as their leader. */
+    void moveLeader(FaultStep step, int target) {
         long id = maintenance(target)
                 .status(StatusRequest.getDefaultInstance())
                 .getHeader()
@@ -37,20 +44,20 @@ final class MaintenanceFaults {
                     .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
             return context.load().leadership().await() == target;
         });
-        context.awaitAllServe(step);
-        return "member " + target + " is the leader";
     }
 
     String restartEach(FaultStep step) {
         List<Integer> exitCodes = new ArrayList<>();
         for (int number : context.voters()) {
             ProcessMember member = context.member(number);
+            context.errors().begin(step, Set.of(number));
             exitCodes.add(member.stop());
             if (member.program().isMetaStore()) {
                 assertThat(member.exitCode()).as("%s", member.logTail()).isZero();
             }
             context.sustain(step, Set.of(number));
             context.restart(step, Set.of(number));
+            context.errors().recover();
         }
         return "exit codes " + exitCodes;
     }

@@ -4,6 +4,7 @@ import static io.metastore.server.process.faults.FaultKind.FOLLOWER_ALONE;
 import static io.metastore.server.process.faults.FaultKind.KILL_ALL;
 import static io.metastore.server.process.faults.FaultKind.KILL_FOLLOWER;
 import static io.metastore.server.process.faults.FaultKind.KILL_LEADER;
+import static io.metastore.server.process.faults.FaultKind.LATE_FORWARDS;
 import static io.metastore.server.process.faults.FaultKind.LEADER_ALONE;
 import static io.metastore.server.process.faults.FaultKind.LEADER_HEARS_NOTHING;
 import static io.metastore.server.process.faults.FaultKind.PAUSE_FOLLOWER;
@@ -90,6 +91,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
             case ENTRIES_REPLAYED ->
                 trial(mutant, List.of(KILL_FOLLOWER), Rule.MEMBERS_AGREE, Rule.APPLIED_AT_MOST_ONCE);
             case PROPOSED_TWICE -> trial(mutant, List.of(FOLLOWER_ALONE), Rule.APPLIED_AT_MOST_ONCE);
+            case TERM_NOT_CHECKED -> trial(mutant, List.of(LATE_FORWARDS, LATE_FORWARDS), Rule.APPLIED_AT_MOST_ONCE);
             case REFUSED_AND_DONE -> trial(mutant, List.of(SLOW_NETWORK), Rule.REFUSED_HAS_NO_EFFECT);
             // The proposer retries a rejected entry, and reports the rejection only when its time runs out.
             case REFUSED_IN_DOUBT ->
@@ -184,7 +186,9 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
                 caughtBy.stream().anyMatch(LEASES::contains),
                 false,
                 RECOVERY_TIMEOUT);
-        new FaultRound(program.withFlags("--snapshot-count=" + snapshotCount), directory, plan, report).run();
+        new FaultRound(program.withFlags("--snapshot-count=" + snapshotCount), directory, plan, report)
+                .allowingErrors(ErrorPolicy.ANY)
+                .run();
         return report;
     }
 

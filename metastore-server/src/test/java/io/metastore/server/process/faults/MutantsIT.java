@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The checks of {@link FaultsIT} catch packaged members with one injected defect. A normal build runs one random
- * mutant, {@code -Dmutants=all} runs all, and {@code -Dmutants=EVENT_DROPPED,PUT_SKIPPED} the named ones. With {@code
+ * The checks of {@link FaultsIT} catch packaged members with one injected defect. A normal build runs the mutant
+ * that the seed selects, {@code -Dmutants=all} runs all, and {@code -Dmutants=EVENT_DROPPED,PUT_SKIPPED} the named ones. With {@code
  * -Dmutants.unchanged=true}, the unmodified server runs the same seeds and must pass. {@code -Dmutants.seed=N}
  * reproduces that seed's schedules.
  */
@@ -34,8 +34,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(Integer.MAX_VALUE)
 class MutantsIT {
 
-    /** Chosen once, so that the retry of a failed test cannot pass with a different mutant. */
-    private static final Mutant RANDOM_MUTANT = Mutant.values()[new Random().nextInt(Mutant.values().length)];
+    private static final long SEED =
+            Long.getLong("mutants.seed", Long.getLong("seed", System.nanoTime() & 0xffff_ffffL));
+
+    private static final Mutant RANDOM_MUTANT = Mutant.values()[new Random(SEED).nextInt(Mutant.values().length)];
 
     private static final List<String> ROWS = new ArrayList<>();
 
@@ -50,11 +52,10 @@ class MutantsIT {
     @ParameterizedTest
     @MethodSource("trials")
     void aMemberWithADefectIsCaught(MutantTrial trial, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) {
-        long seed = Long.getLong("mutants.seed", System.nanoTime() & 0xffff_ffffL);
-        System.out.printf("%s: %s; seed %d, in %s%n", trial, trial.mutant().defect(), seed, directory);
+        System.out.printf("%s: %s; seed %d, in %s%n", trial, trial.mutant().defect(), SEED, directory);
         Program server = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
 
-        MutantTrial.Result result = trial.run(server, directory, seed);
+        MutantTrial.Result result = trial.run(server, directory, SEED);
 
         List<Violation> found = result.report().violations();
         found.stream()
@@ -72,11 +73,11 @@ class MutantsIT {
                         result.seconds(),
                         result.broken()));
         assertThat(result.effects()).as("%s took effect", trial).isPositive();
-        assertThat(found).as("%s, seed %d: %s", trial, seed, result.report()).anyMatch(trial::isExpected);
+        assertThat(found).as("%s, seed %d: %s", trial, SEED, result.report()).anyMatch(trial::isExpected);
 
         if (Boolean.getBoolean("mutants.unchanged")) {
-            assertThat(trial.runUnchanged(server, directory, seed, result.rounds()))
-                    .as("the unmodified server, faults of %s, seed %d", trial, seed)
+            assertThat(trial.runUnchanged(server, directory, SEED, result.rounds()))
+                    .as("the unmodified server, faults of %s, seed %d", trial, SEED)
                     .isEmpty();
         }
     }

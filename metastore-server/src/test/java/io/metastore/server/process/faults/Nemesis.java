@@ -28,6 +28,7 @@ final class Nemesis {
     private final ValueFileFaults valueFiles;
     private final RestartFaults restarts;
     private final MaintenanceFaults maintenance;
+    private final LeaderChangeFaults leaderChanges;
     private final Program program;
     private final Path directory;
 
@@ -46,6 +47,7 @@ final class Nemesis {
         this.valueFiles = new ValueFileFaults(context);
         this.restarts = new RestartFaults(context);
         this.maintenance = new MaintenanceFaults(context, offlineCorruption);
+        this.leaderChanges = new LeaderChangeFaults(context, network, maintenance);
         this.program = program;
         this.directory = directory;
     }
@@ -63,7 +65,9 @@ final class Nemesis {
     /** Injects and heals one fault. Returns the evidence that it took effect. */
     String run(FaultStep step) {
         try {
-            return inject(step);
+            String effect = inject(step);
+            context.errors().recover();
+            return effect;
         } catch (IOException failure) {
             throw new UncheckedIOException(step.toString(), failure);
         }
@@ -73,12 +77,17 @@ final class Nemesis {
         int leader = context.load().leadership().await();
         int follower = (leader + 1 + step.which()) % context.voters().size();
         int either = step.reset() ? leader : follower;
+        context.errors().begin(step, hitBy(step, leader, follower));
+        context.errors().wakeClients();
         return switch (step.kind()) {
             case KILL_LEADER -> kills.kill(step, minority(leader), leader);
             case KILL_FOLLOWER -> kills.kill(step, minority(follower), leader);
             case KILL_ALL -> kills.kill(step, context.voters(), leader);
             case PAUSE_LEADER -> kills.pause(step, leader, leader);
             case PAUSE_FOLLOWER -> kills.pause(step, follower, leader);
+            case HICCUP -> leaderChanges.hiccup(step, leader);
+            case LEADER_ELECTED_AGAIN -> leaderChanges.electAgain(step, leader, follower);
+            case LATE_FORWARDS -> leaderChanges.delayForwards(step, leader, follower);
             case LEADER_ALONE -> isolateEach(step, minority(leader), leader);
             case FOLLOWER_ALONE -> isolateEach(step, minority(follower), leader);
             case ALL_ALONE -> isolateEach(step, context.voters(), leader);
@@ -131,6 +140,19 @@ final class Nemesis {
             case KILL_IDLE_LEARNER -> onSeparateCluster(step, 1, IdleClusterFaults::killLearnerOfSoleVoter);
             case MISSED_PROMOTION -> onSeparateCluster(step, 3, IdleClusterFaults::missPromotion);
             case KILL_AT_FAILPOINT, POWER_CUT_AT_FAILPOINT -> crashAtFailpoint(step, leader);
+        };
+    }
+
+    /** Returns the members whose calls may fail. The others keep a quorum and a working link to each leader. */
+    private Set<Integer> hitBy(FaultStep step, int leader, int follower) {
+        return switch (step.kind()) {
+            case HICCUP, TRANSFER_LEADERSHIP, LEADER_ELECTED_AGAIN, KILL_LEARNER -> Set.of();
+            case ROLLING_RESTART -> Set.of(); // each restart begins an outage of its own
+            case KILL_LEADER, LEADER_ALONE, LEADER_IN_MINORITY, POWER_CUT_LEADER -> minority(leader);
+            case KILL_FOLLOWER, FOLLOWER_ALONE, FOLLOWERS_IN_MINORITY, POWER_CUT_FOLLOWER -> minority(follower);
+            case PAUSE_LEADER, LEADER_SEEMS_DEAD -> Set.of(leader);
+            case PAUSE_FOLLOWER, LATE_FORWARDS -> Set.of(follower);
+            default -> context.voters();
         };
     }
 

@@ -49,6 +49,10 @@ final class Pace {
         suspended = true;
     }
 
+    boolean isSuspended() {
+        return suspended;
+    }
+
     void resume() {
         suspended = false;
     }

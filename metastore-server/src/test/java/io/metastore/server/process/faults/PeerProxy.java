@@ -1,8 +1,8 @@
 package io.metastore.server.process.faults;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -12,6 +12,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A proxy in front of one member's peer listener. It forwards each direction of a connection according to the state of
@@ -46,6 +47,25 @@ final class PeerProxy implements AutoCloseable {
                     connection.requestLink.countReset();
                     connection.disconnect();
                 });
+    }
+
+    /**
+     * Holds the requests on a peer's current connections until {@link #releaseRequests}, even if the peer closes them
+     * meanwhile, as a network can deliver packets after their sender has given up. New connections are unaffected.
+     */
+    void holdRequestsOf(int peer) {
+        connections.stream()
+                .filter(connection -> connection.requestLink.from() == peer)
+                .forEach(Connection::hold);
+    }
+
+    long heldBytes() {
+        return connections.stream().mapToLong(Connection::heldBytes).sum();
+    }
+
+    /** Delivers the held requests and returns their size, or 0 if the member has closed their connections. */
+    long releaseRequests() {
+        return connections.stream().mapToLong(Connection::release).sum();
     }
 
     /** Closes all connections to the member, and refuses new ones until {@link #open}. */
@@ -105,8 +125,8 @@ final class PeerProxy implements AutoCloseable {
                 connection.disconnect();
                 return;
             }
-            daemon("answers", () -> connection.pump(listener, caller, connection.responseLink));
-            connection.pump(caller, listener, connection.requestLink);
+            daemon("answers", connection::pumpResponses);
+            connection.pumpRequests();
         } catch (IOException notReached) {
             abort(caller);
         }
@@ -128,6 +148,10 @@ final class PeerProxy implements AutoCloseable {
         thread.start();
     }
 
+    private interface Sink {
+        void write(byte[] chunk, int size) throws IOException;
+    }
+
     /** A proxied connection. Requests use the link {@code requestLink}, and responses use {@code responseLink}. */
     private final class Connection {
 
@@ -136,6 +160,13 @@ final class PeerProxy implements AutoCloseable {
         private final Link requestLink;
         private final Link responseLink;
 
+        // Guarded by this.
+        private @Nullable ByteArrayOutputStream held;
+        private boolean callerLeft;
+
+        /** Once requests have been held, the member's side stays open until the member has read them. */
+        private volatile boolean wasHeld;
+
         Connection(Socket caller, Socket listener, Link requestLink, Link responseLink) {
             this.caller = caller;
             this.listener = listener;
@@ -143,20 +174,82 @@ final class PeerProxy implements AutoCloseable {
             this.responseLink = responseLink;
         }
 
-        void pump(Socket source, Socket sink, Link link) {
+        synchronized void hold() {
+            held = new ByteArrayOutputStream();
+            wasHeld = true;
+        }
+
+        synchronized long heldBytes() {
+            return held == null ? 0 : held.size();
+        }
+
+        synchronized long release() {
+            if (held == null) {
+                return 0;
+            }
+            byte[] requests = held.toByteArray();
+            held = null;
+            try {
+                listener.getOutputStream().write(requests);
+                if (callerLeft) {
+                    listener.shutdownOutput();
+                }
+                return requests.length;
+            } catch (IOException closed) {
+                disconnect();
+                return 0;
+            }
+        }
+
+        void pumpRequests() {
+            pump(caller, requestLink, this::sendRequest);
+            synchronized (this) {
+                callerLeft = true;
+                if (held != null) {
+                    return;
+                }
+            }
+            disconnect();
+        }
+
+        void pumpResponses() {
+            pump(listener, responseLink, this::sendResponse);
+            disconnect();
+        }
+
+        private void sendRequest(byte[] chunk, int size) throws IOException {
+            synchronized (this) {
+                if (held != null) {
+                    held.write(chunk, 0, size);
+                    return;
+                }
+            }
+            listener.getOutputStream().write(chunk, 0, size);
+        }
+
+        private void sendResponse(byte[] chunk, int size) throws IOException {
+            try {
+                caller.getOutputStream().write(chunk, 0, size);
+            } catch (IOException closed) {
+                if (!wasHeld) {
+                    throw closed;
+                }
+            }
+        }
+
+        /** Returns when either side fails or the source closes. */
+        private void pump(Socket source, Link link, Sink sink) {
             byte[] chunk = new byte[CHUNK_BYTES];
             try {
                 source.setTcpNoDelay(true);
                 InputStream in = source.getInputStream();
-                OutputStream out = sink.getOutputStream();
                 for (int size = in.read(chunk); size >= 0; size = in.read(chunk)) {
                     link.pass(size);
-                    out.write(chunk, 0, size);
+                    sink.write(chunk, size);
                 }
             } catch (IOException broken) {
-                // Any failure closes both sides of the connection.
+                // The caller closes the connection.
             }
-            disconnect();
         }
 
         void disconnect() {

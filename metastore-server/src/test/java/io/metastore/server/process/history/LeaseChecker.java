@@ -96,7 +96,8 @@ public final class LeaseChecker {
         Map<Long, Set<ByteString>> keysOf = new HashMap<>();
         Map<Long, Long> ends = new HashMap<>();
         log.byRevision().forEach((revision, events) -> {
-            if (events.stream().allMatch(event -> event.getType() == Event.EventType.DELETE)) {
+            if (!LockKeys.isLockChange(events)
+                    && events.stream().allMatch(event -> event.getType() == Event.EventType.DELETE)) {
                 Set<ByteString> deleted = new HashSet<>();
                 events.forEach(event -> deleted.add(event.getKv().getKey()));
                 long lease = leaseOf.getOrDefault(deleted.iterator().next(), 0L);

@@ -32,6 +32,7 @@ public final class RevisionChecker {
     private final List<Violation> violations = new ArrayList<>();
     private final Map<String, Call> byId = new HashMap<>();
     private final Map<String, Long> revisionOf = new HashMap<>();
+    private final Map<ByteString, Long> lockedAt = new HashMap<>();
 
     /** The revisions at which a non-permanent lease expired or was revoked. */
     private final Set<Long> leaseEnds = new HashSet<>();
@@ -87,6 +88,10 @@ public final class RevisionChecker {
 
     private void checkOwners() {
         log.byRevision().forEach((revision, events) -> {
+            if (LockKeys.isLockChange(events)) {
+                checkLock(revision, events.get(0));
+                return;
+            }
             @Nullable String owner = null;
             for (Event event : events) {
                 if (event.getType() == Event.EventType.DELETE) {
@@ -102,6 +107,19 @@ public final class RevisionChecker {
             }
             claim(revision, owner);
         });
+    }
+
+    private void checkLock(long revision, Event event) {
+        if (event.getType() == Event.EventType.DELETE) {
+            return;
+        }
+        Long before = lockedAt.putIfAbsent(event.getKv().getKey(), revision);
+        if (before != null) {
+            report(
+                    Rule.APPLIED_AT_MOST_ONCE,
+                    "%s was created at revisions %d and %d"
+                            .formatted(event.getKv().getKey().toStringUtf8(), before, revision));
+        }
     }
 
     private void claim(long revision, @Nullable String owner) {

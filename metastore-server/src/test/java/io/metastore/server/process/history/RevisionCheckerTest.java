@@ -293,6 +293,23 @@ class RevisionCheckerTest {
     private record Broken(List<Call> calls, EventLog log) {}
 
     @Test
+    void lockNeedsNoCallButMayBeCreatedOnlyOnce() {
+        KeyValue.Builder lock = KeyValue.newBuilder().setKey(LockKeys.PREFIX.concat(ByteString.copyFromUtf8("a")));
+        EventLog log = new EventLog();
+        log.add(Event.newBuilder().setKv(lock.setModRevision(2)).build());
+        log.add(Event.newBuilder()
+                .setType(Event.EventType.DELETE)
+                .setKv(lock.setModRevision(3))
+                .build());
+        assertThat(RevisionChecker.check(List.of(), log)).isEmpty();
+
+        log.add(Event.newBuilder().setKv(lock.setModRevision(4)).build());
+        assertThat(RevisionChecker.check(List.of(), log))
+                .extracting(Violation::rule)
+                .containsExactly(Rule.APPLIED_AT_MOST_ONCE);
+    }
+
+    @Test
     void acceptsCorrectHistories() {
         for (long seed = 0; seed < HISTORIES; seed++) {
             SimulatedHistory history = new SimulatedHistory(seed, CALLS);

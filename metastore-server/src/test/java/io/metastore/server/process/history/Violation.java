@@ -27,6 +27,8 @@ public record Violation(Rule rule, String detail) {
         MAJORITY_SERVES,
         MINORITY_DOES_NOT_SERVE,
         SERVES_AFTER_HEALING,
+        NO_ERROR_OUTSIDE_FAULTS,
+        NO_ERROR_WITH_A_QUORUM,
         MEMBER_STAYS_UP,
         CORRUPTION_IS_REPORTED,
     }

@@ -60,6 +60,13 @@ public final class LogMutations {
         }
     }
 
+    public static long unbound(long term) {
+        if (term != Proposal.ANY_TERM) {
+            Effect.count();
+        }
+        return Proposal.ANY_TERM;
+    }
+
     /**
      * Duplicates the first entries that a process applies, except local proposals. On a member's first start, those
      * entries bootstrap the cluster.
@@ -100,6 +107,17 @@ public final class LogMutations {
         @Advice.OnMethodExit
         static void exit(@Advice.FieldValue("raft") RaftNode raft, @Advice.Argument(1) ByteBuffer body) {
             proposeAgain(raft, body);
+        }
+    }
+
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
+    static final class AnyTerm {
+
+        private AnyTerm() {}
+
+        @Advice.OnMethodExit
+        static void exit(@Advice.Return(readOnly = false) long term) {
+            term = unbound(term);
         }
     }
 

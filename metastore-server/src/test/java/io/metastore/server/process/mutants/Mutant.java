@@ -47,6 +47,10 @@ public enum Mutant {
             "the leader occasionally proposes a forwarded entry twice",
             method("io.metastore.server.replication.ProposalService", "handle", 4),
             LogMutations.Again.class),
+    TERM_NOT_CHECKED(
+            "the leader appends an entry that is bound to an earlier term",
+            method("io.metastore.raft.internal.workaround.LeaderAppender$Append", "term", 0),
+            LogMutations.AnyTerm.class),
     REFUSED_AND_DONE(
             "an applied put occasionally returns 'too many requests'",
             method("io.metastore.server.replication.Proposer", "submit", 2),

@@ -1,0 +1,67 @@
+package io.metastore.server.process.faults;
+
+import io.metastore.server.process.history.ErrorChecker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Measures how long a thread of this JVM waits for a core and for the disk, which the members share with it. */
+final class MachineStalls implements ErrorChecker.Machine, AutoCloseable {
+
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final int TICKS_PER_FSYNC = 50;
+
+    /** An idle machine delays the ticks by a few percent. */
+    private static final double STARVED_SHARE = 0.1;
+
+    /** The duration of each tick, by its end. */
+    private final NavigableMap<Long, Long> ticks = new ConcurrentSkipListMap<>();
+
+    private volatile boolean closed;
+
+    /** Starts measuring, with a file on the members' disk. */
+    MachineStalls(Path file) {
+        Thread thread = new Thread(() -> measure(file), "stalls");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void measure(Path file) {
+        try (FileChannel disk = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            long previous = System.nanoTime();
+            for (long tick = 1; !closed; tick++) {
+                LockSupport.parkNanos(TICK_NANOS);
+                if (tick % TICKS_PER_FSYNC == 0) {
+                    disk.write(ByteBuffer.allocate(1), 0);
+                    disk.force(false);
+                }
+                long now = System.nanoTime();
+                ticks.put(now, now - previous);
+                previous = now;
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public boolean wasStarved(long fromNanos, long toNanos) {
+        Long last = ticks.ceilingKey(toNanos);
+        long delayed = ticks.subMap(fromNanos, true, last == null ? toNanos : last, true).values().stream()
+                .mapToLong(nanos -> nanos - TICK_NANOS)
+                .sum();
+        return delayed > STARVED_SHARE * (toNanos - fromNanos);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,257 @@
+package io.metastore.server.process.history;
+
+import io.metastore.api.EtcdError;
+import io.metastore.server.process.history.Violation.Rule;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Counts failed calls by kind, and reports each kind that has no excuse.
+ *
+ * <p>An error before the deadline counts even on a slow machine, unless it overloads the member. A timeout counts
+ * only if its time was sufficient. That time is measured in the {@linkplain TimedCall#REFERENCE reference writes} that
+ * the member completed meanwhile, so it adapts to slow disks, slow links and elections.
+ */
+public final class ErrorChecker {
+
+    /** The server's request timeout with the default election timeout. */
+    private static final long REQUEST_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(7);
+
+    /** A call has had enough time once its member has completed this many later writes, one after the other. */
+    private static final int SUFFICIENT_WRITES = 8;
+
+    /** A starved machine may run one thread of a member long before another. */
+    private static final int SUFFICIENT_WRITES_IF_STARVED = 20;
+
+    /** Reference writes share one queue, so later ones overtake only a lost one. Few fit a timeout on a slow disk. */
+    private static final int SUFFICIENT_WRITES_FOR_REFERENCE = 4;
+
+    /** A member fails its writes when it begins to load a snapshot, but logs the snapshot afterwards. */
+    private static final long SNAPSHOT_LOAD_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** A member may refuse writes once an overload has lasted this long. */
+    private static final long OVERLOAD_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long SLOW_WRITE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** Why a call failed. */
+    enum Verdict {
+        HIT_BY_FAULT,
+        /** The cluster makes no promise about leader changes, and had one. */
+        ELECTION,
+        NO_LEADER_IN_TIME,
+        SNAPSHOT_INSTALLED,
+        /** Starvation closed the link between two healthy members, which loses forwarded writes. */
+        LINK_STARVED,
+        OVERLOADED,
+        TIME_INSUFFICIENT,
+        UNEXCUSED,
+    }
+
+    /**
+     * A fault and its recovery.
+     *
+     * @param hit the members whose calls may fail
+     */
+    public record Outage(String fault, Set<Integer> hit, long beginNanos, long endNanos) {}
+
+    /** The time at which a member finished loading a snapshot. */
+    public record SnapshotLoad(int member, long nanos) {}
+
+    /** The time at which a member closed its link to a silent peer. */
+    public record LinkLoss(int member, int peer, long nanos) {}
+
+    /** The load of the machine that runs the members. */
+    @FunctionalInterface
+    public interface Machine {
+        boolean wasStarved(long fromNanos, long toNanos);
+    }
+
+    /**
+     * The circumstances of a run.
+     *
+     * @param promised whether the cluster promises that a leader change fails no call
+     */
+    public record Circumstances(
+            boolean promised,
+            List<Outage> outages,
+            List<SnapshotLoad> snapshots,
+            List<LinkLoss> linkLosses,
+            Machine machine) {}
+
+    /** @param counts the number of failed calls by verdict, method and error */
+    public record Result(Map<String, Long> counts, List<Violation> violations) {}
+
+    private final Circumstances run;
+    /** Each member's successful reference writes, in the order of their responses. */
+    private final Map<Integer, List<TimedCall>> references;
+
+    private ErrorChecker(List<TimedCall> calls, Circumstances run) {
+        this.run = run;
+        this.references = calls.stream()
+                .filter(call -> call.error() == null && call.client().equals(TimedCall.REFERENCE))
+                .sorted(Comparator.comparingLong(TimedCall::returnedNanos))
+                .collect(Collectors.groupingBy(TimedCall::member));
+    }
+
+    public static Result check(List<TimedCall> calls, Circumstances run) {
+        ErrorChecker checker = new ErrorChecker(calls, run);
+        Map<String, Long> counts = new TreeMap<>();
+        Map<String, List<TimedCall>> unexcused = new TreeMap<>();
+        for (TimedCall call : calls) {
+            if (call.error() == null) {
+                continue;
+            }
+            Verdict verdict = checker.judge(call);
+            String kind = call.method() + " " + call.error();
+            counts.merge(verdict + " " + kind, 1L, Long::sum);
+            if (verdict == Verdict.UNEXCUSED) {
+                String during = checker.outagesOf(call).stream()
+                        .map(outage -> " during " + outage.fault())
+                        .findFirst()
+                        .orElse("");
+                unexcused
+                        .computeIfAbsent(kind + during, any -> new ArrayList<>())
+                        .add(call);
+            }
+        }
+        List<Violation> violations = new ArrayList<>();
+        unexcused.forEach((kind, failed) -> violations.add(checker.violation(kind, failed)));
+        return new Result(counts, violations);
+    }
+
+    private Verdict judge(TimedCall call) {
+        List<Outage> outages = outagesOf(call);
+        if (isHit(call.member(), outages)) {
+            return Verdict.HIT_BY_FAULT;
+        }
+        if (!run.promised() && spansTerms(call)) {
+            return Verdict.ELECTION;
+        }
+        if (call.isWrite() && spansSnapshot(call)) {
+            return Verdict.SNAPSHOT_INSTALLED;
+        }
+        boolean starved = run.machine().wasStarved(call.invokedNanos(), call.returnedNanos());
+        boolean mayBeLeaderless = starved || !outages.isEmpty();
+        if (starved && isRefusedUnderOverload(call)) {
+            return Verdict.OVERLOADED;
+        }
+        if (!call.deadlinePassed() && call.nanos() < REQUEST_TIMEOUT_NANOS) {
+            return mayBeLeaderless && !servesAgainInTime(call) ? Verdict.NO_LEADER_IN_TIME : Verdict.UNEXCUSED;
+        }
+        if (starved && call.isWrite() && spansLossOfHealthyLink(call, outages)) {
+            return Verdict.LINK_STARVED;
+        }
+        if (call.nanos() >= REQUEST_TIMEOUT_NANOS && !mayBeLeaderless) {
+            return Verdict.UNEXCUSED;
+        }
+        // A physical compaction waits for background work, which writes do not measure.
+        boolean measurable = !call.method().equals("Compact");
+        return measurable && writesDuring(call) >= sufficientWrites(call, starved)
+                ? Verdict.UNEXCUSED
+                : Verdict.TIME_INSUFFICIENT;
+    }
+
+    private static int sufficientWrites(TimedCall call, boolean starved) {
+        if (call.client().equals(TimedCall.REFERENCE)) {
+            return SUFFICIENT_WRITES_FOR_REFERENCE;
+        }
+        return starved ? SUFFICIENT_WRITES_IF_STARVED : SUFFICIENT_WRITES;
+    }
+
+    private List<Outage> outagesOf(TimedCall call) {
+        return run.outages().stream()
+                .filter(outage ->
+                        outage.beginNanos() <= call.returnedNanos() && call.invokedNanos() <= outage.endNanos())
+                .toList();
+    }
+
+    private static boolean isHit(int member, List<Outage> outages) {
+        return outages.stream().anyMatch(outage -> outage.hit().contains(member));
+    }
+
+    private boolean spansTerms(TimedCall call) {
+        Optional<Long> before = referencesAt(call).stream()
+                .filter(reference -> reference.returnedNanos() <= call.invokedNanos())
+                .map(TimedCall::term)
+                .max(Long::compare);
+        Optional<Long> after = referencesAt(call).stream()
+                .filter(reference -> reference.invokedNanos() >= call.returnedNanos())
+                .map(TimedCall::term)
+                .findFirst();
+        return !before.equals(after);
+    }
+
+    private boolean spansSnapshot(TimedCall call) {
+        return run.snapshots().stream()
+                .anyMatch(load -> load.member() == call.member()
+                        && load.nanos() >= call.invokedNanos()
+                        && load.nanos() <= call.returnedNanos() + SNAPSHOT_LOAD_NANOS);
+    }
+
+    private boolean spansLossOfHealthyLink(TimedCall call, List<Outage> outages) {
+        return run.linkLosses().stream()
+                .anyMatch(loss -> loss.member() == call.member()
+                        && !isHit(loss.peer(), outages)
+                        && loss.nanos() >= call.invokedNanos()
+                        && loss.nanos() <= call.returnedNanos());
+    }
+
+    /** Whether the member served only slowly in the seconds before it refused the call. A pause is not overload. */
+    private boolean isRefusedUnderOverload(TimedCall call) {
+        List<TimedCall> recent = referencesAt(call).stream()
+                .filter(reference -> reference.returnedNanos() >= call.returnedNanos() - OVERLOAD_NANOS
+                        && reference.returnedNanos() <= call.returnedNanos())
+                .toList();
+        return String.valueOf(call.error()).contains(EtcdError.TOO_MANY_REQUESTS.text())
+                && !recent.isEmpty()
+                && recent.stream().allMatch(reference -> reference.nanos() >= SLOW_WRITE_NANOS);
+    }
+
+    /** Whether the member completed a write after the call failed, but within the call's request timeout. */
+    private boolean servesAgainInTime(TimedCall call) {
+        return referencesAt(call).stream()
+                .anyMatch(reference -> reference.returnedNanos() >= call.returnedNanos()
+                        && reference.returnedNanos() <= call.invokedNanos() + REQUEST_TIMEOUT_NANOS);
+    }
+
+    /** Returns the length of the longest series of reference writes that do not overlap and lie within the call. */
+    private int writesDuring(TimedCall call) {
+        int writes = 0;
+        long after = call.invokedNanos();
+        for (TimedCall reference : referencesAt(call)) {
+            if (reference.invokedNanos() >= after && reference.returnedNanos() <= call.returnedNanos()) {
+                writes++;
+                after = reference.returnedNanos();
+            }
+        }
+        return writes;
+    }
+
+    private List<TimedCall> referencesAt(TimedCall call) {
+        return references.getOrDefault(call.member(), List.of());
+    }
+
+    private Violation violation(String kind, List<TimedCall> failed) {
+        TimedCall first = failed.get(0);
+        return new Violation(
+                outagesOf(first).isEmpty() ? Rule.NO_ERROR_OUTSIDE_FAULTS : Rule.NO_ERROR_WITH_A_QUORUM,
+                "%d times %s; first at %s for the %s client of member %d, after %d ms, in which the member completed %d writes"
+                        .formatted(
+                                failed.size(),
+                                kind,
+                                Instant.now().minusNanos(System.nanoTime() - first.returnedNanos()),
+                                first.client(),
+                                first.member(),
+                                TimeUnit.NANOSECONDS.toMillis(first.nanos()),
+                                writesDuring(first)));
+    }
+}

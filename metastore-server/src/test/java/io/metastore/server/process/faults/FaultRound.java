@@ -101,6 +101,11 @@ final class FaultRound {
 
     /** Like {@link #run()}, and passes each voter to {@code prepare} before it starts. */
     void run(Consumer<ProcessMember> prepare) {
+        run(prepare, cluster -> {});
+    }
+
+    /** Like {@link #run(Consumer)}, and passes the running cluster to {@code beforeLoad}. */
+    void run(Consumer<ProcessMember> prepare, Consumer<ProcessCluster> beforeLoad) {
         report.addRound(plan.members());
         try (PeerNetwork network = new PeerNetwork();
                 MemberMachines machines = MemberMachines.create(directory, plan.members(), plan.schedule());
@@ -110,7 +115,7 @@ final class FaultRound {
                         plan.members(),
                         prepare.andThen(member -> member.advertising(network.proxyOf(member))))) {
             machines.configure(cluster);
-            cluster.start();
+            beforeLoad.accept(cluster.start());
             startLearners(cluster, network);
             try (ClusterLoad load = new ClusterLoad(cluster, plan.seed(), plan.leases(), pace);
                     ErrorAudit errors = new ErrorAudit(errorPolicy, cluster.members(), load, directory)) {

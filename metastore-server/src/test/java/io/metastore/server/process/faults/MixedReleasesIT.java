@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.ProcFs;
 import io.metastore.server.process.Binaries;
+import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,11 +47,18 @@ class MixedReleasesIT {
         FaultRound.Plan plan = new FaultRound.Plan(3, seed, schedule, false, true, FaultContext.WORK_TIMEOUT);
         FaultReport report = new FaultReport();
 
-        new FaultRound(current, directory, plan, report)
+        new FaultRound(earlier, directory, plan, report)
                 .allowingErrors(ErrorPolicy.DURING_FAULTS)
-                .run(member -> member.runBy(member.memberName().equals("m1") ? earlier : current));
+                .run(member -> {}, cluster -> upgrade(cluster.members().subList(1, 3), current));
 
         System.out.println(report);
         assertThat(report.violations()).as("%s", report).isEmpty();
+    }
+
+    /** A new cluster starts at its first leader's feature level, so the earlier release must found it. */
+    private static void upgrade(List<ProcessMember> members, Program current) {
+        members.forEach(ProcessMember::kill);
+        members.forEach(member -> member.runBy(current).launch());
+        members.forEach(ProcessMember::awaitReady);
     }
 }

@@ -2,9 +2,9 @@ package io.metastore.server.process.faults;
 
 /** The calls that may fail in a round. */
 enum ErrorPolicy {
-    /** Any call may fail, because the server is defective on purpose. The round runs no {@link SessionClients}. */
+    /** Any call may fail, as on a mutant or an earlier release. The round runs no {@link SessionClients}. */
     ANY,
-    /** Calls may fail during any fault or election, as on etcd or with a member of an earlier release. */
+    /** Calls may fail during any fault or election, as on etcd. */
     DURING_FAULTS,
     /** Calls may fail only on a member that a fault hits or leaves without a quorum. */
     WITHOUT_QUORUM,

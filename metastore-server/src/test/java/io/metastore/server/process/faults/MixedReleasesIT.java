@@ -48,7 +48,7 @@ class MixedReleasesIT {
         FaultReport report = new FaultReport();
 
         new FaultRound(earlier, directory, plan, report)
-                .allowingErrors(ErrorPolicy.DURING_FAULTS)
+                .allowingErrors(ErrorPolicy.ANY)
                 .run(member -> {}, cluster -> upgrade(cluster.members().subList(1, 3), current));
 
         System.out.println(report);

@@ -31,6 +31,9 @@ public final class ErrorChecker {
     /** A starved machine may run one thread of a member long before another. */
     private static final int SUFFICIENT_WRITES_IF_STARVED = 20;
 
+    /** A stream of many renewals needs the CPU time of many writes. */
+    private static final int SUFFICIENT_WRITES_FOR_STARVED_STREAM = 60;
+
     /** Reference writes share one queue, so later ones overtake only a lost one. Few fit a timeout on a slow disk. */
     private static final int SUFFICIENT_WRITES_FOR_REFERENCE = 4;
 
@@ -164,7 +167,12 @@ public final class ErrorChecker {
         if (call.client().equals(TimedCall.REFERENCE)) {
             return SUFFICIENT_WRITES_FOR_REFERENCE;
         }
-        return starved ? SUFFICIENT_WRITES_IF_STARVED : SUFFICIENT_WRITES;
+        if (!starved) {
+            return SUFFICIENT_WRITES;
+        }
+        return call.method().equals("LeaseKeepAlive")
+                ? SUFFICIENT_WRITES_FOR_STARVED_STREAM
+                : SUFFICIENT_WRITES_IF_STARVED;
     }
 
     private List<Outage> outagesOf(TimedCall call) {

@@ -55,14 +55,6 @@ public final class CallCounters {
         }
     }
 
-    long inFlight() {
-        long handled = 0;
-        for (int code = 0; code < StatusCodes.COUNT; code++) {
-            handled += handledCount(code);
-        }
-        return startedCount() - handled;
-    }
-
     long startedCount() {
         return counts.sum(STARTED);
     }

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -48,12 +47,6 @@ public final class CallMetrics {
 
     private long ofAllMethods(ToLongFunction<CallCounters> count) {
         return methods.values().stream().mapToLong(count).sum();
-    }
-
-    /** Whether a call is in flight of a method that the predicate accepts, by its full name. */
-    public boolean isAnyInFlight(Predicate<String> method) {
-        return methods.entrySet().stream()
-                .anyMatch(each -> method.test(each.getKey()) && each.getValue().inFlight() > 0);
     }
 
     /** Returns the call counters by client version. */

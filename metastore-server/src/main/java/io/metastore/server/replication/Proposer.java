@@ -183,7 +183,7 @@ public final class Proposer implements AutoCloseable {
             return now.self() && now.term() == term;
         });
         if (listener.isWaiting()) {
-            submit(command, listener);
+            submitAlone(command, listener);
         } else {
             listener.failed(EtcdError.LEADER_CHANGED.exception());
         }
@@ -241,6 +241,7 @@ public final class Proposer implements AutoCloseable {
 
     /** Times out pending proposals, which may still take effect. Called periodically. */
     public void expire(long nowNanos) {
+        var unused = isOverloaded(); // notices the end of a gap without a write
         // The queue is not ordered by age, because a command that is proposed again keeps its start time.
         for (Iterator<CommandProposal> each = pending.iterator(); each.hasNext(); ) {
             CommandProposal proposal = each.next();

@@ -102,6 +102,7 @@ public final class FairLane {
         while (true) {
             Flow flow;
             Runnable task;
+            boolean needsWorker;
             synchronized (this) {
                 flow = Thread.currentThread().isInterrupted() ? null : next();
                 if (flow == null) {
@@ -116,10 +117,27 @@ public final class FairLane {
                 // Time that no other client wanted is no debt.
                 fairNanos = Math.max(fairNanos, flow.usedNanos);
                 requeue(flow);
+                // One completion can admit two tasks: the next in turn, and one of the client that now has none
+                // running.
+                needsWorker = workers == running && workers < threads && next() != null;
+                workers += needsWorker ? 1 : 0;
+            }
+            if (needsWorker) {
+                startWorker();
             }
             long start = nanoTime.getAsLong();
             task.run();
             completed(flow, nanoTime.getAsLong() - start);
+        }
+    }
+
+    private void startWorker() {
+        try {
+            pool.execute(this::work);
+        } catch (RejectedExecutionException closing) {
+            synchronized (this) {
+                workers--;
+            }
         }
     }
 

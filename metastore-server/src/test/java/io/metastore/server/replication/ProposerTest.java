@@ -129,6 +129,7 @@ class ProposerTest {
                 RaftNode raft = start(state);
                 Proposer proposer = proposer(raft, state)) {
             assertThat(proposer.submitAsLeader(new Command.NoOp(), 1)).isCompletedExceptionally();
+            assertThat(proposer.submitOnce(new Command.NoOp())).isCompletedExceptionally();
         }
     }
 

@@ -15,7 +15,6 @@ import io.metastore.server.console.Console;
 import io.metastore.server.diagnostics.sampling.Traffic;
 import io.metastore.server.diagnostics.stats.StatsEndpoint;
 import io.metastore.server.gateway.Gateway;
-import io.metastore.server.grpc.GracefulStop;
 import io.metastore.server.grpc.GrpcServer;
 import io.metastore.server.grpc.Services;
 import io.metastore.server.grpc.interceptor.LeaderMonitor;
@@ -35,6 +34,7 @@ import io.metastore.server.metrics.slowlog.SlowCalls;
 import io.metastore.server.replication.LeaderOutlook;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
+import io.metastore.server.scheduler.FairLane;
 import io.metastore.server.standby.SeedGuard;
 import io.metastore.server.standby.Standby;
 import io.metastore.server.standby.StandbyService;
@@ -53,7 +53,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -107,7 +106,7 @@ final class ClientServerFactory {
         private final List<ServerServiceDefinition> services;
         private final GrpcServer.Front front;
         private final ManagedChannel loopback;
-        private final BooleanSupplier callsCanComplete;
+        private final LeaderOutlook outlook;
 
         private Prepared(
                 ClientListeners listeners,
@@ -115,8 +114,8 @@ final class ClientServerFactory {
                 List<ServerServiceDefinition> services,
                 GrpcServer.Front front,
                 ManagedChannel loopback,
-                BooleanSupplier callsCanComplete) {
-            this.callsCanComplete = callsCanComplete;
+                LeaderOutlook outlook) {
+            this.outlook = outlook;
             this.listeners = listeners;
             this.settings = settings;
             this.services = services;
@@ -137,7 +136,7 @@ final class ClientServerFactory {
         RunningMember serve(BooleanSupplier failed) throws IOException {
             listeners.clients().close();
             GrpcServer grpc = closer.register(GrpcServer.start(settings, services, front, failed));
-            grpc.drainWhile(() -> !failed.getAsBoolean() && callsCanComplete.getAsBoolean(), config.requestTimeout());
+            grpc.drainWhile(() -> !failed.getAsBoolean() && outlook.hasOrAwaitsLeader(), config.requestTimeout());
             if (config.http().gateway() && !settings.listen().isEmpty()) {
                 // Delayed, so that it slows down neither start-up nor the first clients.
                 var unused = threads.timer()
@@ -155,7 +154,7 @@ final class ClientServerFactory {
         MemoryBudget memory = MemoryBudget.of(config);
         startAccounting(memory, expiry);
         SchedulerLanes lanes = SchedulerLanes.of(memory, threads);
-        ExecutorService urgentReaders = threads.pool("urgent-read", 2, READ_QUEUE);
+        FairLane urgentReaders = SchedulerLanes.lane(threads, "urgent-read", 3, 2);
         ExecutorService defrag = threads.pool("defrag", 1, DEFRAG_QUEUE);
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
@@ -224,7 +223,7 @@ final class ClientServerFactory {
                 outlook::hasOrAwaitsLeader,
                 gate,
                 replica.memberId(),
-                urgentReaders,
+                urgentReaders.newClient(),
                 () -> Standby.isIncomplete(state) ? Optional.of(EtcdError.STANDBY_NOT_SEEDED) : Optional.empty());
         bindMetrics(hub, health);
         Scrapes scrapes = new Scrapes(instrumentation.metrics(), threads.pool("scrape", 1, READ_QUEUE));
@@ -263,14 +262,7 @@ final class ClientServerFactory {
                 config.maxConcurrentStreams(),
                 config.keepAlive(),
                 config.reusePort());
-        Set<String> finite = GracefulStop.finiteMethodsOf(services);
-        return new Prepared(
-                listeners,
-                settings,
-                services,
-                front,
-                loopback,
-                () -> outlook.hasOrAwaitsLeader() && calls.isAnyInFlight(finite::contains));
+        return new Prepared(listeners, settings, services, front, loopback, outlook);
     }
 
     private void startAccounting(MemoryBudget memory, ExpiryQueue expiry) {

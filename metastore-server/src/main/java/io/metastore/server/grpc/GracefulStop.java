@@ -1,23 +1,14 @@
 package io.metastore.server.grpc;
 
-import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Server;
-import io.grpc.ServerServiceDefinition;
-import io.metastore.api.rpc.ElectionGrpc;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LockGrpc;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Stops serving so that a client with other endpoints loses no call. Streams end with UNAVAILABLE, and clients resume them. */
-public final class GracefulStop {
+final class GracefulStop {
     /** For clients to learn of the stop, and later for the last responses to reach them. */
     private static final Duration GRACE = Duration.ofMillis(200);
 
@@ -25,30 +16,20 @@ public final class GracefulStop {
     private static final long TERMINATION_SECONDS = 2;
 
     private final AcceptedConnections connections;
+    private final FiniteCalls calls;
     private final List<Server> listeners;
     private final @Nullable Server inProcess;
 
-    GracefulStop(AcceptedConnections connections, List<Server> listeners, @Nullable Server inProcess) {
+    GracefulStop(
+            AcceptedConnections connections, FiniteCalls calls, List<Server> listeners, @Nullable Server inProcess) {
+        this.calls = calls;
         this.connections = connections;
         this.listeners = listeners;
         this.inProcess = inProcess;
     }
 
-    /** The full names of the methods whose calls a stop waits for. A lock or campaign may wait for other clients forever. */
-    public static Set<String> finiteMethodsOf(List<ServerServiceDefinition> services) {
-        Set<String> names = services.stream()
-                .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
-                .filter(method -> method.getType() == MethodType.UNARY)
-                .map(MethodDescriptor::getFullMethodName)
-                .collect(Collectors.toCollection(HashSet::new));
-        names.add(KVGrpc.getRangeStreamMethod().getFullMethodName());
-        names.remove(LockGrpc.getLockMethod().getFullMethodName());
-        names.remove(ElectionGrpc.getCampaignMethod().getFullMethodName());
-        return names;
-    }
-
-    /** Blocks while calls are in flight, at most for the timeout. */
-    void run(BooleanSupplier callsInFlight, Duration timeout) {
+    /** Blocks while calls are in flight and can complete, at most for the timeout. */
+    void run(BooleanSupplier canComplete, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         connections.announceStop();
         listeners.forEach(Server::shutdown);
@@ -57,7 +38,7 @@ public final class GracefulStop {
             if (inProcess != null) {
                 inProcess.shutdown(); // not earlier, because it serves the gateway's last requests
             }
-            while (callsInFlight.getAsBoolean() && System.nanoTime() - deadline < 0) {
+            while (calls.isAnyInFlight() && canComplete.getAsBoolean() && System.nanoTime() - deadline < 0) {
                 Thread.sleep(POLL_MILLIS);
             }
             connections.awaitClosed(GRACE);

@@ -175,7 +175,8 @@ public final class GrpcServer implements AutoCloseable {
                 new FailureGate(failed),
                 new AddressLimit(settings.maxConnectionsPerAddress(), rejected),
                 new ConnectionLimit(settings.maxConnections()),
-                new StalledClients(settings.admission()));
+                new StalledClients(settings.admission()),
+                new FiniteCalls(services));
         var unused = acceptLoop.scheduleWithFixedDelay(sockets.stalled::check, 1, 1, TimeUnit.SECONDS);
         GrpcServer server;
         try {
@@ -195,11 +196,20 @@ public final class GrpcServer implements AutoCloseable {
             }
             Server inProcess = services.isEmpty()
                     ? null
-                    : inProcess(settings, services, sockets.gate).start();
+                    : inProcess(settings, services, sockets).start();
             server = new GrpcServer(
-                    acceptLoop, loops, new GracefulStop(connections, servers, inProcess), httpPorts, bound);
+                    acceptLoop,
+                    loops,
+                    new GracefulStop(connections, sockets.calls, servers, inProcess),
+                    httpPorts,
+                    bound);
         } catch (IOException | RuntimeException failure) {
-            new GrpcServer(acceptLoop, loops, new GracefulStop(connections, servers, null), httpPorts, List.of())
+            new GrpcServer(
+                            acceptLoop,
+                            loops,
+                            new GracefulStop(connections, sockets.calls, servers, null),
+                            httpPorts,
+                            List.of())
                     .close();
             throw failure;
         }
@@ -225,6 +235,7 @@ public final class GrpcServer implements AutoCloseable {
                 // gRPC's handshake.
                 .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
                 .directExecutor()
+                .addStreamTracerFactory(sockets.calls)
                 .decompressorRegistry(DECOMPRESSORS)
                 .withOption(ChannelOption.SO_BACKLOG, 1024)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(256 << 10, 1 << 20))
@@ -313,7 +324,8 @@ public final class GrpcServer implements AutoCloseable {
             FailureGate gate,
             AddressLimit perAddress,
             ConnectionLimit limit,
-            StalledClients stalled) {
+            StalledClients stalled,
+            FiniteCalls calls) {
         ChannelFactory<ServerChannel> channels(ListenSocket socket) {
             return () -> {
                 ServerChannel channel = socket.channels().newChannel();
@@ -323,10 +335,11 @@ public final class GrpcServer implements AutoCloseable {
         }
     }
 
-    private static Server inProcess(Settings settings, List<ServerServiceDefinition> services, FailureGate gate) {
+    private static Server inProcess(Settings settings, List<ServerServiceDefinition> services, Sockets sockets) {
         InProcessServerBuilder builder = InProcessServerBuilder.forName(settings.inProcessName())
                 .directExecutor()
-                .intercept(gate);
+                .addStreamTracerFactory(sockets.calls)
+                .intercept(sockets.gate);
         services.forEach(builder::addService);
         return builder.build();
     }
@@ -354,9 +367,9 @@ public final class GrpcServer implements AutoCloseable {
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
     }
 
-    /** Makes {@link #close} wait for calls in flight: a client cannot safely retry a write. */
-    public void drainWhile(BooleanSupplier callsInFlight, Duration timeout) {
+    /** Makes {@link #close} wait for calls in flight while they can complete: a client cannot safely retry a write. */
+    public void drainWhile(BooleanSupplier canComplete, Duration timeout) {
         drainTimeout = timeout;
-        draining = callsInFlight;
+        draining = canComplete;
     }
 }

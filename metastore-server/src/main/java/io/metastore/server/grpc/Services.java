@@ -88,7 +88,7 @@ public final class Services {
             ReadLane keys,
             FairLane largeReads,
             Executor readers,
-            Executor urgentReaders,
+            FairLane urgentReaders,
             Executor admin,
             Executor defrag,
             ScheduledExecutorService timer) {}
@@ -256,7 +256,7 @@ public final class Services {
                 parts.limits(),
                 state.store().config().maxReadBytes(),
                 parts.pools().largeReads().newClient(),
-                parts.pools().urgentReaders(),
+                parts.pools().urgentReaders()::newClient,
                 state.store()::currentRevision,
                 parts.headers(),
                 parts.access(),

@@ -1,6 +1,5 @@
 package io.metastore.server.grpc.lease;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -74,7 +73,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * @param maxLeases grants are rejected at this count
      * @param maxResponseBytes the memory for listing the keys of a lease
      * @param readers runs tasks that may read the disk
-     * @param urgentReaders the same for renewals, whose leases could expire while queued behind
+     * @param urgentReaders the same for the renewals of one stream, whose leases could expire while queued behind
      * large reads
      * @param randomId a source of IDs; must be unpredictable
      */
@@ -89,7 +88,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             ClusterLimits limits,
             long maxResponseBytes,
             Executor readers,
-            Executor urgentReaders,
+            Supplier<Executor> urgentReaders,
             LongSupplier revision,
             ResponseHeaders headers,
             Access access,
@@ -201,8 +200,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> client) {
         Credentials caller = Credentials.current();
-        // A stream takes one place in the queue, however many renewals it has in flight.
-        Executor checks = MoreExecutors.newSequentialExecutor(parts.urgentReaders);
+        Executor checks = parts.urgentReaders.get();
         return new KeepAliveStream(
                 (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
                 id -> renew(id, caller, checks),

@@ -12,6 +12,9 @@ public final class RenewalWindows {
     /** A request with its peer call and its futures. */
     private static final int REQUEST_BYTES = 1 << 10;
 
+    /** Stays below the queues for authorizing renewals and for calling the leader, which reject when full. */
+    private static final int MAX_SHARED = 8192;
+
     private final Semaphore shared;
 
     RenewalWindows(int capacity) {
@@ -19,7 +22,7 @@ public final class RenewalWindows {
     }
 
     public static RenewalWindows forHeap(long heapBytes) {
-        return new RenewalWindows((int) Math.min(Integer.MAX_VALUE, heapBytes / 16 / REQUEST_BYTES));
+        return new RenewalWindows((int) Math.min(MAX_SHARED, heapBytes / 32 / REQUEST_BYTES));
     }
 
     Window open() {

@@ -153,7 +153,7 @@ class LeaseServiceTest {
                 limits,
                 10_000,
                 task -> readers.execute(task),
-                task -> urgentReaders.execute(task),
+                () -> task -> urgentReaders.execute(task),
                 () -> state.store().currentRevision(),
                 new ResponseHeaders(11, 22, () -> TERM),
                 access,

@@ -1,7 +1,7 @@
 package io.metastore.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -137,9 +138,13 @@ class LeaderChangeTest {
 
         cluster.stop(leader);
         cluster.stop(followers.get(1));
-        Eventually.await(
-                LocalCluster.BOUND, () -> "no leader", () -> control(survivor).leaderId() == 0);
-        assertThatThrownBy(put(channel, "key")::get).hasMessageContaining("no leader");
+        // The survivor may still be the leader for a moment.
+        Eventually.answer(LocalCluster.BOUND, () -> {
+            Throwable failure = catchThrowable(put(channel, "key")::get);
+            return Optional.of(failure)
+                    .filter(error -> error.getMessage().contains("no leader"))
+                    .orElseThrow();
+        });
     }
 
     private void muteLeader() {

@@ -73,17 +73,17 @@ public final class CallMetrics {
             method
         };
         CallCounters calls = new CallCounters(times == null ? null : times.of(labels));
-        metrics.counter(
+        metrics.counterOfMany(
                 "grpc_server_started_total",
                 "Total number of RPCs started on the server.",
                 calls::startedCount,
                 labels);
-        metrics.counter(
+        metrics.counterOfMany(
                 "grpc_server_msg_received_total",
                 "Total number of RPC stream messages received on the server.",
                 calls::receivedCount,
                 labels);
-        metrics.counter(
+        metrics.counterOfMany(
                 "grpc_server_msg_sent_total",
                 "Total number of gRPC stream messages sent by the server.",
                 calls::sentCount,
@@ -93,7 +93,7 @@ public final class CallMetrics {
             String[] more = Arrays.copyOf(labels, labels.length + 2);
             more[labels.length] = "grpc_code";
             more[labels.length + 1] = StatusCodes.nameOf(code);
-            metrics.counter(
+            metrics.counterOfMany(
                     "grpc_server_handled_total",
                     "Total number of RPCs completed on the server, regardless of success or failure.",
                     () -> calls.handledCount(number),

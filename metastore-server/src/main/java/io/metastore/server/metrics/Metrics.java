@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * not on the request path. The first scrape creates the registry and its roughly 1,000 meters, which keeps them out of
  * startup. Thread-safe.
  *
- * <p>Gauges and counters are Micrometer meters. Histograms are plain Prometheus collectors ({@link Histograms}),
+ * <p>Gauges and most counters are Micrometer meters. Histograms are plain Prometheus collectors ({@link Histograms}),
  * because a {@code Timer} exports a {@code _max} series that etcd lacks and updates a time window for every
  * observation.
  */
@@ -28,6 +28,7 @@ public final class Metrics {
     public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
     private final Map<String, Histograms> histograms = new ConcurrentHashMap<>();
+    private final Map<String, Counters> largeFamilies = new ConcurrentHashMap<>();
     private final Map<String, DoubleSupplier> unlabelledGauges = new ConcurrentHashMap<>();
     private final ChangingSeries changing = new ChangingSeries();
     /** Null until the first scrape. Accessed only within {@link ChangingSeries#refreshAndScrape}. */
@@ -79,6 +80,17 @@ public final class Metrics {
     /** Registers a counter. Labels are alternating names and values. */
     public void counter(String name, String help, DoubleSupplier value, String... labels) {
         changing.addOnce(() -> register(name, help, Tags.of(labels), value));
+    }
+
+    /** Like {@link #counter}, for a family with hundreds of series. */
+    void counterOfMany(String name, String help, DoubleSupplier value, String... labels) {
+        changing.addOnce(() -> largeFamilies
+                .computeIfAbsent(name, first -> {
+                    Counters family = new Counters(name, help);
+                    registry().getPrometheusRegistry().register(family);
+                    return family;
+                })
+                .add(value, labels));
     }
 
     private void register(String name, String help, Tags labels, DoubleSupplier value) {

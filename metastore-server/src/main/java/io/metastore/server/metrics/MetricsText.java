@@ -1,14 +1,15 @@
 package io.metastore.server.metrics;
 
+import com.google.common.collect.MapMaker;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBucket;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.Label;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.Map;
 
 /**
  * Writes Prometheus text format 0.0.4 exactly like the Go client. The registry's own writer would change series
@@ -17,6 +18,10 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
  */
 final class MetricsText {
     private static final int USUAL_CHARS = 1 << 17;
+
+    /** Most series keep their label object from scrape to scrape. */
+    private static final Map<Labels, String> LABEL_TEXTS =
+            new MapMaker().weakKeys().makeMap();
 
     private final StringBuilder out = new StringBuilder(USUAL_CHARS);
 
@@ -88,19 +93,23 @@ final class MetricsText {
         out.append('\n');
     }
 
-    /** Labels are already sorted by name. */
     private void append(Labels labels) {
-        String separator = "";
-        for (Label label : labels) {
-            out.append(separator)
-                    .append(label.getName())
+        out.append(LABEL_TEXTS.computeIfAbsent(labels, MetricsText::format));
+    }
+
+    /** Labels are already sorted by name. */
+    private static String format(Labels labels) {
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < labels.size(); i++) {
+            text.append(i == 0 ? "" : ",")
+                    .append(labels.getName(i))
                     .append("=\"")
-                    .append(label.getValue()
+                    .append(labels.getValue(i)
                             .replace("\\", "\\\\")
                             .replace("\"", "\\\"")
                             .replace("\n", "\\n"))
                     .append('"');
-            separator = ",";
         }
+        return text.toString();
     }
 }

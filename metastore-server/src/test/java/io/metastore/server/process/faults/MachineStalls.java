@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.NavigableMap;
@@ -12,7 +13,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Measures how long a thread of this JVM waits for a core and for the disk, which the members share with it. */
+/**
+ * Measures how long a thread of this JVM waits for a core and for the disk, which the members share with it. The kernel runs a
+ * thread that mostly sleeps ahead of a busy event loop, so the length of the run queue counts too.
+ */
 final class MachineStalls implements ErrorChecker.Machine, AutoCloseable {
 
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -20,6 +24,11 @@ final class MachineStalls implements ErrorChecker.Machine, AutoCloseable {
 
     /** An idle machine delays the ticks by a few percent. */
     private static final double STARVED_SHARE = 0.1;
+
+    private static final int STARVED_THREADS_PER_CORE = 2;
+
+    /** The machine's runnable threads at each tick. */
+    private final NavigableMap<Long, Integer> runnable = new ConcurrentSkipListMap<>();
 
     /** The duration of each tick, by its end. */
     private final NavigableMap<Long, Long> ticks = new ConcurrentSkipListMap<>();
@@ -43,6 +52,7 @@ final class MachineStalls implements ErrorChecker.Machine, AutoCloseable {
                     disk.force(false);
                 }
                 long now = System.nanoTime();
+                runnable.put(now, otherRunnableThreads());
                 ticks.put(now, now - previous);
                 previous = now;
             }
@@ -51,13 +61,22 @@ final class MachineStalls implements ErrorChecker.Machine, AutoCloseable {
         }
     }
 
+    private static int otherRunnableThreads() throws IOException {
+        return Integer.parseInt(Files.readString(Path.of("/proc/loadavg")).split("[ /]", -1)[3]) - 1;
+    }
+
     @Override
     public boolean wasStarved(long fromNanos, long toNanos) {
         Long last = ticks.ceilingKey(toNanos);
         long delayed = ticks.subMap(fromNanos, true, last == null ? toNanos : last, true).values().stream()
                 .mapToLong(nanos -> nanos - TICK_NANOS)
                 .sum();
-        return delayed > STARVED_SHARE * (toNanos - fromNanos);
+        double threads = runnable.subMap(fromNanos, true, last == null ? toNanos : last, true).values().stream()
+                .mapToInt(count -> count)
+                .average()
+                .orElse(0);
+        return delayed > STARVED_SHARE * (toNanos - fromNanos)
+                || threads > STARVED_THREADS_PER_CORE * Runtime.getRuntime().availableProcessors();
     }
 
     @Override

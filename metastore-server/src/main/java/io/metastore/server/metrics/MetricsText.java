@@ -1,15 +1,14 @@
 package io.metastore.server.metrics;
 
-import com.google.common.collect.MapMaker;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBucket;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Label;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import java.util.Map;
 
 /**
  * Writes Prometheus text format 0.0.4 exactly like the Go client. The registry's own writer would change series
@@ -18,10 +17,6 @@ import java.util.Map;
  */
 final class MetricsText {
     private static final int USUAL_CHARS = 1 << 17;
-
-    /** Most series keep their label object from scrape to scrape. */
-    private static final Map<Labels, String> LABEL_TEXTS =
-            new MapMaker().weakKeys().makeMap();
 
     private final StringBuilder out = new StringBuilder(USUAL_CHARS);
 
@@ -93,23 +88,19 @@ final class MetricsText {
         out.append('\n');
     }
 
-    private void append(Labels labels) {
-        out.append(LABEL_TEXTS.computeIfAbsent(labels, MetricsText::format));
-    }
-
     /** Labels are already sorted by name. */
-    private static String format(Labels labels) {
-        StringBuilder text = new StringBuilder();
-        for (int i = 0; i < labels.size(); i++) {
-            text.append(i == 0 ? "" : ",")
-                    .append(labels.getName(i))
+    private void append(Labels labels) {
+        String separator = "";
+        for (Label label : labels) {
+            out.append(separator)
+                    .append(label.getName())
                     .append("=\"")
-                    .append(labels.getValue(i)
+                    .append(label.getValue()
                             .replace("\\", "\\\\")
                             .replace("\"", "\\\"")
                             .replace("\n", "\\n"))
                     .append('"');
+            separator = ",";
         }
-        return text.toString();
     }
 }

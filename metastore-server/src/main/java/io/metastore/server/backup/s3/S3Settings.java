@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
@@ -24,6 +25,7 @@ record S3Settings(
         String credentialsText,
         String configText,
         ByteString caBytes) {
+    private static final Pattern KEY = Pattern.compile("(?m)^\\w+(?=[ \\t]*=)");
 
     static S3Settings read(S3Config config, Map<String, String> environment) throws IOException {
         String caFile = caFile(config, environment);
@@ -65,8 +67,10 @@ record S3Settings(
     }
 
     private static ProfileFile parse(String text, ProfileFile.Type type) {
+        // The AWS CLI ignores the letter case of keys, and the Java SDK does not.
+        String normalized = KEY.matcher(text).replaceAll(key -> key.group().toLowerCase(Locale.ROOT));
         return ProfileFile.builder()
-                .content(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)))
+                .content(new ByteArrayInputStream(normalized.getBytes(StandardCharsets.UTF_8)))
                 .type(type)
                 .build();
     }

@@ -171,6 +171,14 @@ class S3ConnectionTest {
     }
 
     @Test
+    void ignoresTheLetterCaseOfKeysButNotOfValues() throws IOException {
+        Files.writeString(
+                sdk.credentials, windows("[default]\nAWS_ACCESS_KEY_ID=MixedCase\nAws_Secret_Access_Key = x\n"));
+
+        assertThat(accessKey()).isEqualTo("MixedCase");
+    }
+
+    @Test
     void sendsTheTokenToTheConfiguredEndpoint() throws IOException {
         useToken();
         assertThat(accessKey()).isEqualTo("AssumeRoleWithWebIdentity");

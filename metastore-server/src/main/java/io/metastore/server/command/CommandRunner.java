@@ -15,6 +15,7 @@ import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.TypeConversionException;
 
 /** Parses and runs a subcommand, and turns its failure into a message and an exit code. */
 public final class CommandRunner {
@@ -37,7 +38,7 @@ public final class CommandRunner {
             }
             return 0;
         } catch (ParameterException invalid) {
-            err.println("Error: " + invalid.getMessage());
+            err.println("Error: " + invalid.getMessage() + exampleFor(invalid));
             return EXIT_BAD_ARGUMENTS;
         } catch (IOException failure) {
             err.println("Error: " + (failure.getMessage() == null ? failure : DataDirectory.reasonOf(failure)));
@@ -54,5 +55,16 @@ public final class CommandRunner {
             err.println("Error: interrupted");
         }
         return EXIT_ERROR;
+    }
+
+    /** Picocli's message for a value of the wrong type only names a Java type. */
+    private static String exampleFor(ParameterException invalid) {
+        if (!(invalid.getCause() instanceof TypeConversionException) || invalid.getArgSpec() == null) {
+            return "";
+        }
+        if (Number.class.isAssignableFrom(invalid.getArgSpec().type())) {
+            return "; expected an integer such as 20";
+        }
+        return invalid.getArgSpec().typeInfo().isBoolean() ? "; expected true or false" : "";
     }
 }

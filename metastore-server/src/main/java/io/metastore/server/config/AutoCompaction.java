@@ -29,14 +29,16 @@ public sealed interface AutoCompaction {
                 Optional<Duration> period =
                         number ? Optional.of(Duration.ofHours(Long.parseLong(retention))) : GoDuration.parse(retention);
                 if (period.isEmpty()) {
-                    problems.add("--auto-compaction-retention: not a number of hours or a duration: " + retention);
+                    problems.add("--auto-compaction-retention: not a number of hours or a duration: " + retention
+                            + "; expected " + Expected.DURATION);
                     return new Off();
                 }
                 return period.get().isZero() ? new Off() : new Periodic(period.get());
             }
             case "revision" -> {
                 if (!number) {
-                    problems.add("--auto-compaction-retention: not a number of revisions: " + retention);
+                    problems.add("--auto-compaction-retention: not a number of revisions: " + retention
+                            + "; expected an integer such as 10000");
                     return new Off();
                 }
                 long revisions = Long.parseLong(retention);
@@ -50,7 +52,8 @@ public sealed interface AutoCompaction {
                 return new NearQuota();
             }
             default -> {
-                problems.add("unknown auto-compaction-mode \"%s\"".formatted(mode));
+                problems.add(
+                        "unknown auto-compaction-mode \"%s\"; expected periodic, revision or quota".formatted(mode));
                 return new Off();
             }
         }

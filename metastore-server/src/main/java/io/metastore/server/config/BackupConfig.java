@@ -50,7 +50,8 @@ public record BackupConfig(
         Duration duration = GoDuration.parse(text).orElse(Duration.ZERO);
         if (duration.compareTo(MIN_DURATION) < 0) {
             typed.problems()
-                    .add("--%s: expected a duration of at least 100ms, found %s".formatted(flag.flagName(), text));
+                    .add("--%s: expected a duration of at least 100ms, found %s; for example %s"
+                            .formatted(flag.flagName(), text, flag.defaultValue()));
         }
         return duration;
     }

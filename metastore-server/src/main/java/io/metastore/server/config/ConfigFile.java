@@ -274,14 +274,14 @@ final class ConfigFile {
                     case TEXT, LIST, URLS, GATES, CLUSTER_STATE, FALLBACK ->
                         value instanceof String || (value instanceof YamlFile.Literal literal && literal.isAlsoString())
                                 ? Optional.of(value.toString())
-                                : mismatch(key, "a quoted string", value);
+                                : mismatch(key, "a quoted string such as \"1\"", value);
                     case BOOL -> asBoolean(value).map(String::valueOf).or(() -> mismatch(key, "true or false", value));
                     case INT, UINT -> integerAsText(key, value);
                     case DURATION -> durationAsText(key, value);
                 };
         Optional<String> problem =
                 text.filter(given -> !given.isEmpty()).flatMap(given -> kind.problemWith(key, given));
-        problem.ifPresent(wrong -> problems.add("%s: %s: %s".formatted(key, wrong, value)));
+        problem.ifPresent(wrong -> problems.add("%s: invalid value \"%s\": %s".formatted(key, value, wrong)));
         return problem.isPresent() ? Optional.empty() : text;
     }
 
@@ -292,7 +292,7 @@ final class ConfigFile {
         }
         return wholeNumber(value)
                 .map(BigInteger::toString)
-                .or(() -> mismatch(key, isSize ? Sizes.EXPECTED : "an integer", value));
+                .or(() -> mismatch(key, Expected.valueOf(key, FlagKind.INT), value));
     }
 
     private Optional<String> durationAsText(String key, Object value) {
@@ -302,12 +302,12 @@ final class ConfigFile {
         }
         return value instanceof String text
                 ? Optional.of(text)
-                : mismatch(key, "a duration or integer nanoseconds", value);
+                : mismatch(key, Expected.DURATION + ", or integer nanoseconds", value);
     }
 
     private Optional<String> listAsText(String key, Object value) {
         if (!(value instanceof List<?> parts)) {
-            return mismatch(key, "a list", value);
+            return mismatch(key, "a list such as [a, b]", value);
         }
         for (Object part : parts) {
             // Flag syntax would drop or split such an item, and an empty list of allowed names allows every name.

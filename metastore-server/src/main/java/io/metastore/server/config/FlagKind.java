@@ -39,13 +39,10 @@ public enum FlagKind {
             + "|0[bB](?<binary>(?:_?[01])+)|0[oO]?(?<octal>(?:_?[0-7])+)|(?<decimal>0|[1-9](?:_?[0-9])*))");
     private static final Map<String, Integer> BASES = Map.of("hex", 16, "binary", 2, "octal", 8, "decimal", 10);
 
-    /** Returns the error message for an invalid value, or empty. */
+    /** Returns Go's error message for an invalid value, followed by a valid example, or empty. */
     Optional<String> problemWith(String flagName, String text) {
-        if (Sizes.isSize(flagName)) {
-            return problemWith(Sizes.forFlag(flagName, text))
-                    .map(problem -> problem.equals(SYNTAX) ? SYNTAX + ": expected " + Sizes.EXPECTED : problem);
-        }
-        return problemWith(text);
+        return problemWith(Sizes.isSize(flagName) ? Sizes.forFlag(flagName, text) : text)
+                .map(problem -> problem + "; expected " + Expected.valueOf(flagName, this));
     }
 
     private Optional<String> problemWith(String text) {

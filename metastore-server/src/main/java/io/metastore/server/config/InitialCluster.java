@@ -105,7 +105,8 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
             }
             int equals = entry.indexOf('=');
             if (equals <= 0) {
-                problems.add("--initial-cluster: expected name=url, found \"%s\"".formatted(entry));
+                problems.add("--initial-cluster: expected name=url, found \"%s\"; for example a=http://10.0.0.1:2380"
+                        .formatted(entry));
                 continue;
             }
             List<URI> urls = Urls.parse("initial-cluster", entry.substring(equals + 1), problems);

@@ -33,11 +33,12 @@ public record LogConfig(String level, Format format, List<String> outputs, Optio
         if (logger.equals("capnslog")) {
             problems.add("--logger=capnslog is removed in v3.5");
         } else if (!logger.equals("zap")) {
-            problems.add("unknown logger option \"%s\"".formatted(logger));
+            problems.add("unknown logger option \"%s\"; expected zap".formatted(logger));
         }
         String level = levelNamed(options.get(Flag.LOG_LEVEL));
         if (!LEVELS.contains(level)) {
-            problems.add("unrecognized level: \"%s\"".formatted(options.get(Flag.LOG_LEVEL)));
+            problems.add("unrecognized level: \"%s\"; expected debug, info, warn, error, panic or fatal"
+                    .formatted(options.get(Flag.LOG_LEVEL)));
         }
         List<String> outputs = outputs(options.get(Flag.LOG_OUTPUTS), problems);
         Optional<LogRotation> rotation = Optional.empty();

@@ -30,7 +30,8 @@ public record LogRotation(long maxBytes, int maxAgeDays, int maxBackups, boolean
             parsed = null;
         }
         if (!(parsed instanceof Map<?, ?> keys)) {
-            problems.add("improperly formatted log rotation config: " + json);
+            problems.add(
+                    "improperly formatted log rotation config: " + json + "; expected JSON such as {\"maxsize\": 100}");
             return Optional.empty();
         }
         int before = problems.size();

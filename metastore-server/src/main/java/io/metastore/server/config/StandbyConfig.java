@@ -48,7 +48,7 @@ public record StandbyConfig(
         }
         Duration interval = typed.duration(Flag.STANDBY_VERIFY_INTERVAL);
         if (interval.compareTo(MIN_VERIFY_INTERVAL) < 0) {
-            typed.problems().add("--standby-verify-interval: expected a duration of at least 100ms");
+            typed.problems().add("--standby-verify-interval: expected a duration of at least 100ms, such as 5m");
         }
         return Optional.of(new StandbyConfig(
                 endpoints,

@@ -1,7 +1,6 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.value.GoDuration;
-import io.metastore.server.config.value.Sizes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -22,8 +21,8 @@ record TypedOptions(Options options, List<String> problems) {
 
     Duration duration(Flag flag) {
         return GoDuration.parse(options.get(flag)).orElseGet(() -> {
-            problems.add(
-                    "--%s: expected a non-negative duration, found %s".formatted(flag.flagName(), options.get(flag)));
+            problems.add("--%s: expected a non-negative duration such as 30s, found %s"
+                    .formatted(flag.flagName(), options.get(flag)));
             return Duration.ZERO;
         });
     }
@@ -45,8 +44,7 @@ record TypedOptions(Options options, List<String> problems) {
             problems.add(
                     String.format(Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, min, max));
         } catch (NumberFormatException notANumber) {
-            String expected = Sizes.isSize(flag.flagName()) ? Sizes.EXPECTED : "an integer";
-            problems.add("--%s: not %s: %s".formatted(flag.flagName(), expected, text));
+            problems.add("--%s: not %s: %s".formatted(flag.flagName(), Expected.valueOf(flag), text));
         }
         return Math.max(min, 1);
     }

@@ -207,6 +207,16 @@ class SnapshotCommandTest {
     }
 
     @Test
+    void valueOfTheWrongTypeGetsAnExample() {
+        assertThat(run("restore", snapshot.toString(), "--bump-revision=1e9")).isEqualTo(128);
+        assertThat(run("restore", snapshot.toString(), "--mark-compacted=maybe"))
+                .isEqualTo(128);
+
+        assertThat(err.toString(StandardCharsets.UTF_8))
+                .contains("expected an integer such as 20", "expected true or false");
+    }
+
+    @Test
     void bumpRevisionRequiresMarkCompacted() {
         for (String alone : List.of("--bump-revision=5", "--mark-compacted")) {
             assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, alone))

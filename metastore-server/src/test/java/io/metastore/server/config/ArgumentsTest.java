@@ -2,7 +2,9 @@ package io.metastore.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The expected messages are those of etcd 3.7. {@code FlagsIT} compares them with a real etcd's. */
@@ -67,7 +70,39 @@ class ArgumentsTest {
     void invalidFlagIsAUsageErrorWithTheGoMessage(String argument, String text) {
         assertThatThrownBy(() -> parse(argument))
                 .isInstanceOf(Arguments.UsageException.class)
-                .hasMessage(text);
+                .hasMessageStartingWith(text);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Flag.class)
+    void parseErrorShowsValuesThatTheFlagAccepts(Flag flag) throws Exception {
+        String prefix = "--" + flag.flagName() + "=";
+        if (flag.kind() == FlagKind.TEXT || flag.kind() == FlagKind.LIST) {
+            assertThat(parse(prefix + "?").values()).containsEntry(flag, "?");
+            return;
+        }
+        String message = catchThrowable(() -> parse(prefix + "?")).getMessage();
+
+        assertThat(message).contains("; expected ");
+        for (String example :
+                message.replaceFirst(".*; expected (.* such as )?", "").split(", | or ", -1)) {
+            assertThat(parse(prefix + example).values()).containsKey(flag);
+        }
+    }
+
+    @Test
+    void parseErrorNamesTheUnitOfAnInteger() {
+        assertThatThrownBy(() -> parse("--election-timeout=1s"))
+                .hasMessageEndingWith("parse error; expected an integer of milliseconds such as 1000");
+    }
+
+    @Test
+    void retentionsAcceptDays() throws Exception {
+        ServerConfig config = ServerConfig.from(Options.of(
+                parse("--backup-dir=b", "--backup-retention=7d", "--auto-compaction-retention=1d12h"), Map.of()));
+
+        assertThat(config.backup().orElseThrow().retention()).isEqualTo(Duration.ofDays(7));
+        assertThat(config.autoCompaction()).isEqualTo(new AutoCompaction.Periodic(Duration.ofHours(36)));
     }
 
     @ParameterizedTest
@@ -208,7 +243,7 @@ class ArgumentsTest {
     void invalidVariableIsRejectedWithEtcdsMessage(String variable, String value, String text) {
         assertThatThrownBy(() -> Options.of(parse(), Map.of(variable, value)))
                 .isInstanceOf(ConfigException.class)
-                .hasMessage(text);
+                .hasMessageStartingWith(text + "; expected ");
     }
 
     @Test

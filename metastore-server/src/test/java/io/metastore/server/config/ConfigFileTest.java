@@ -212,14 +212,14 @@ class ConfigFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            name: 5                                   | name: expected a quoted string, found 5
-            heartbeat-interval: "100"                 | heartbeat-interval: expected an integer, found the string '100'
-            heartbeat-interval: 1.5                   | heartbeat-interval: expected an integer, found 1.5
-            max-txn-ops: -1                           | max-txn-ops: parse error: -1
+            name: 5                                   | name: expected a quoted string such as "1", found 5
+            heartbeat-interval: "100"                 | heartbeat-interval: expected an integer of milliseconds such as 100, found the string '100'
+            heartbeat-interval: 1.5                   | heartbeat-interval: expected an integer of milliseconds such as 100, found 1.5
+            max-txn-ops: -1                           | max-txn-ops: invalid value "-1": parse error; expected an integer such as 128
             pre-vote: "maybe"                         | pre-vote: expected true or false, found the string 'maybe'
-            log-outputs: stderr                       | log-outputs: expected a list, found the string 'stderr'
-            auto-compaction-retention: 1              | auto-compaction-retention: expected a quoted string, found 1
-            feature-gates: Foo=true                   | feature-gates: unrecognized feature gate: Foo
+            log-outputs: stderr                       | log-outputs: expected a list such as [a, b], found the string 'stderr'
+            auto-compaction-retention: 1              | auto-compaction-retention: expected a quoted string such as "1", found 1
+            feature-gates: Foo=true                   | feature-gates: invalid value "Foo=true": unrecognized feature gate: Foo
             client-transport-security: 5              | client-transport-security: expected a mapping, found 5
             client-transport-security: {cert-fil: x}  | client-transport-security.cert-fil: unknown key; valid keys are allowed-cn, allowed-hostname,
             client-transport-security: {client-cert-auth: 1} | client-transport-security.client-cert-auth: expected true or false, found 1
@@ -233,7 +233,7 @@ class ConfigFileTest {
             proxy: 'on'                               | the v2 proxy is not supported
             - a                                       | expected a mapping, found a list
             a: b: c                                   | is not valid YAML
-            watch-progress-notify-interval: never     | watch-progress-notify-interval: parse error: never
+            watch-progress-notify-interval: never     | watch-progress-notify-interval: invalid value "never": parse error; expected a duration such as 30s
             """)
     void rejectsValuesOfTheWrongType(String text, String problem) {
         assertThatThrownBy(() -> read(text)).isInstanceOf(ConfigException.class).hasMessageContaining(problem);

@@ -241,7 +241,7 @@ class ServerConfigTest {
             --discovery-fallback=proxy                           | v2 proxy is deprecated
             --discovery-srv=a.org --initial-cluster=a=http://a:1 | multiple discovery or bootstrap flags are set
             --compact-hash-check-time=0s                         | --compact-hash-check-time must be >0 (set to 0s)
-            --corrupt-check-time=-1s                             | --corrupt-check-time: expected a non-negative duration, found -1s
+            --corrupt-check-time=-1s                             | --corrupt-check-time: expected a non-negative duration such as 30s, found -1s
             --feature-gates=LeaseCheckpointPersist=true          | requires enabling feature gate LeaseCheckpoint
             --grpc-keepalive-timeout=-1s                         | expected a non-negative duration
             --storage-engine=paper                               | rocksdb or memory

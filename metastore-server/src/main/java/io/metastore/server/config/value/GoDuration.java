@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses Go durations such as {@code 300ms}, {@code 1.5h} and {@code 2h45m}. */
+/** Parses Go durations such as {@code 300ms}, {@code 1.5h} and {@code 2h45m}. Unlike Go, also accepts days of 24 hours: {@code 7d}. */
 public final class GoDuration {
-    private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)");
+    private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h|d)");
     private static final Map<String, Long> NANOS = Map.of(
             "ns", 1L,
             "us", 1_000L,
@@ -18,7 +18,8 @@ public final class GoDuration {
             "ms", 1_000_000L,
             "s", 1_000_000_000L,
             "m", 60_000_000_000L,
-            "h", 3_600_000_000_000L);
+            "h", 3_600_000_000_000L,
+            "d", 86_400_000_000_000L);
 
     private GoDuration() {}
 

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -156,10 +157,12 @@ class YamlFormsIT {
                     """.formatted(etcd.dataDir(), etcd.clientUrl(), etcd.peerUrl());
             Files.writeString(file(), header + base + yaml + "\n", charset);
             etcd.launch();
+            // A kill can cut a write short, so wait for the end of the line.
+            Pattern started = Pattern.compile(Pattern.quote(STARTING) + ".*\\n");
             Eventually.await(
                     Duration.ofSeconds(30),
                     etcd::logTail,
-                    () -> !etcd.isAlive() || etcd.log().contains(STARTING));
+                    () -> !etcd.isAlive() || started.matcher(etcd.log()).find());
             etcd.kill();
             return etcd.log();
         }

@@ -36,6 +36,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -79,6 +80,8 @@ class SnapshotIT {
         try (ProcessMember member = member(program(source), "source").start()) {
             fill(member);
             before = contents(member);
+            // etcd sets its storage version up to four seconds after it starts.
+            Eventually.await(Duration.ofSeconds(60), member::logTail, () -> hasStorageVersion(member));
             Run saved = run(
                     Binaries.etcdctl(),
                     "--endpoints=" + member.endpoint(),
@@ -467,6 +470,22 @@ class SnapshotIT {
                 "--initial-advertise-peer-urls=" + target.peerUrl()));
         arguments.addAll(List.of(flags));
         return run(tool.equals("etcd") ? Binaries.etcdutl() : launcher(), arguments.toArray(String[]::new));
+    }
+
+    private boolean hasStorageVersion(ProcessMember member) {
+        try {
+            return run(
+                            Binaries.etcdctl(),
+                            "--endpoints=" + member.endpoint(),
+                            "--user=root:secret",
+                            "endpoint",
+                            "status",
+                            "-w=json")
+                    .out()
+                    .contains("\"storageVersion\":\"3.7.0\"");
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     private Run run(Path program, String... arguments) throws IOException, InterruptedException {

@@ -35,6 +35,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
      */
     void write(EngineBatch batch);
 
+    /** Whether the engine delays writes, because its flushes or compactions have fallen behind. May block briefly. */
+    default boolean isWriteStalled() {
+        return false;
+    }
+
     /** Makes everything written so far durable. */
     void flush();
 

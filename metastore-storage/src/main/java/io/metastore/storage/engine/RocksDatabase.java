@@ -1,7 +1,6 @@
 package io.metastore.storage.engine;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -10,34 +9,26 @@ import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Properties;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
-import org.rocksdb.BlockBasedTableConfig;
-import org.rocksdb.BloomFilter;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
-import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.HistogramType;
-import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
-import org.rocksdb.Options;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.RateLimiterMode;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Statistics;
-import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
@@ -50,16 +41,10 @@ import org.slf4j.LoggerFactory;
  */
 final class RocksDatabase implements AutoCloseable {
     private static final AtomicInteger LIVE_HANDLES = new AtomicInteger();
-    private static final long KIBIBYTE = 1 << 10;
     private static final long MEBIBYTE = 1 << 20;
-    private static final long SMALL_ENGINE_BYTES = 128 * MEBIBYTE;
     private static final long MIN_SHARD_BYTES = 32 * MEBIBYTE;
     /** RocksDB's own bound. */
     private static final int MAX_SHARD_BITS = 6;
-    /** The share of a memtable for its Bloom filter: ten bits per key with 64-byte records. Few are smaller. */
-    private static final double BUFFER_FILTER_SHARE = 0.02;
-    /** RocksDB compacts a file that has this many deletions in a window of twice as many records. */
-    private static final long DENSE_DELETIONS = 8192;
 
     /** RocksDB's default: a compaction moves the live values out of the oldest quarter of the blob files. */
     private static final double BLOB_AGE_CUTOFF = 0.25;
@@ -71,6 +56,7 @@ final class RocksDatabase implements AutoCloseable {
     private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
     private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Bucket.maxId() + 1];
     final RocksDB db;
+    final HistoryCompression compression;
     final ReadOptions reads;
     final ReadOptions uncachedReads;
     final WriteOptions writes;
@@ -88,7 +74,7 @@ final class RocksDatabase implements AutoCloseable {
             tickers = config.countCacheLookups() ? addTickers(options) : null;
             long rate = config.compactionBytesPerSecond();
             compactionLimiter = rate > 0 ? limitCompactions(options, rate) : null;
-            List<ColumnFamilyDescriptor> descriptors = descriptors(config, cache);
+            List<ColumnFamilyDescriptor> descriptors = new RocksFamilies(config, cache, this::own).descriptors();
             List<ColumnFamilyHandle> handles = new ArrayList<>();
             db = own(RocksDB.open(options, NativePath.of(directory), descriptors, handles));
             handles.forEach(this::own);
@@ -104,6 +90,7 @@ final class RocksDatabase implements AutoCloseable {
                             id));
                 }
             }
+            compression = new HistoryCompression(db, families[Bucket.REV.id()], config, HistoryCompression.LARGE_BYTES);
             reads = own(new ReadOptions());
             uncachedReads = own(new ReadOptions().setFillCache(false));
             writes = own(new WriteOptions().setDisableWAL(true));
@@ -271,119 +258,5 @@ final class RocksDatabase implements AutoCloseable {
                 RateLimiterMode.READS_ONLY));
         options.setRateLimiter(limiter);
         return limiter;
-    }
-
-    private List<ColumnFamilyDescriptor> descriptors(EngineConfig config, LRUCache cache) {
-        BloomFilter bloom = own(new BloomFilter(10, false));
-        ColumnFamilyOptions plain = own(familyOptions(withInsertHints(), config, userKeyTable(cache, config)));
-        BlockBasedTableConfig filtered =
-                userKeyTable(cache, config).setFilterPolicy(bloom).setWholeKeyFiltering(true);
-        // A put of a new key looks it up first. Bloom filters let that lookup skip memtables as well as files.
-        ColumnFamilyOptions keys = own(familyOptions(withInsertHints(), config, filtered)
-                .setMemtablePrefixBloomSizeRatio(BUFFER_FILTER_SHARE)
-                .setMemtableWholeKeyFiltering(true));
-        // A block that is half full ends before a record that does not fit, so a large value is read alone.
-        BlockBasedTableConfig records = table(cache, 8 * KIBIBYTE).setBlockSizeDeviation(50);
-        ColumnFamilyOptions history = own(familyOptions(withBlobCache(config.blobCacheBytes()), config, records));
-        List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
-        descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, plain));
-        for (int id = 1; id <= Bucket.maxId(); id++) {
-            Bucket bucket = Bucket.ofId(id);
-            ColumnFamilyOptions options =
-                    switch (bucket) {
-                        case KV -> keys;
-                        case REV -> history;
-                        case META, LEASE, LEASE_KEY, AUTH, MEMBER, ALARM, COUNT -> plain;
-                    };
-            byte[] name = bucket.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
-            descriptors.add(new ColumnFamilyDescriptor(name, options));
-        }
-        return descriptors;
-    }
-
-    /**
-     * With long keys, the index of one file can outgrow a small cache, and RocksDB would read all of it for each lookup.
-     * The partitions are large, because the top level holds a key for each.
-     */
-    private static BlockBasedTableConfig userKeyTable(LRUCache cache, EngineConfig config) {
-        BlockBasedTableConfig table = table(cache, 4 * KIBIBYTE);
-        return config.nativeBytes() >= SMALL_ENGINE_BYTES
-                ? table
-                : table.setIndexType(IndexType.kTwoLevelIndexSearch).setMetadataBlockSize(256 * KIBIBYTE);
-    }
-
-    private static BlockBasedTableConfig table(LRUCache cache, long blockBytes) {
-        return new BlockBasedTableConfig()
-                .setBlockCache(cache)
-                .setBlockSize(blockBytes)
-                .setFormatVersion(6)
-                .setCacheIndexAndFilterBlocks(true)
-                .setCacheIndexAndFilterBlocksWithHighPriority(true)
-                .setPinL0FilterAndIndexBlocksInCache(true);
-    }
-
-    /**
-     * Adds a blob cache. Without it, each get rereads, verifies and decompresses a large value. The Java binding
-     * accepts this cache only as an option string, so it cannot share the block cache.
-     */
-    private static ColumnFamilyOptions withBlobCache(long bytes) {
-        Properties text = new Properties();
-        text.setProperty("blob_cache", "{capacity=" + bytes + ";num_shard_bits=" + shardBits(bytes) + "}");
-        return textOptions(text);
-    }
-
-    /** Starts each memtable insert from the previous one's position, so that the keys of a range need no search each. */
-    private static ColumnFamilyOptions withInsertHints() {
-        Properties text = new Properties();
-        text.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.1");
-        return textOptions(text);
-    }
-
-    /** Parses options for which the Java binding has no setter, and adds those that all families share. */
-    private static ColumnFamilyOptions textOptions(Properties text) {
-        // By default, the blocks of deleted files stay cached until evicted, so an idle member never frees them.
-        text.setProperty("uncache_aggressiveness", "10000");
-        ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(text);
-        if (options == null) {
-            throw new EngineException("RocksDB rejects " + text);
-        }
-        return options;
-    }
-
-    /**
-     * Triggers compaction of files with many deletions. Cursors must skip deleted records until their files are
-     * compacted, which level sizes alone may never trigger. The Java binding has this setting only in {@link Options},
-     * so this method returns a copy and closes {@code family}.
-     */
-    private static ColumnFamilyOptions droppingDeletions(ColumnFamilyOptions family) {
-        try (family;
-                DBOptions unused = new DBOptions();
-                Options both = new Options(unused, family);
-                var collector = TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
-                        2 * DENSE_DELETIONS, DENSE_DELETIONS, 0)) {
-            both.setTablePropertiesCollectorFactory(List.of(collector));
-            return new ColumnFamilyOptions(both);
-        }
-    }
-
-    private static ColumnFamilyOptions familyOptions(
-            ColumnFamilyOptions options, EngineConfig config, BlockBasedTableConfig table) {
-        long memtableBytes = Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3));
-        // RocksDB's file and level sizes assume 64 MiB memtables. With small ones, it would rewrite a large file after
-        // every few flushes, and stall writes.
-        long fileBytes = Math.max(4 * MEBIBYTE, Math.min(64 * MEBIBYTE, memtableBytes * 9 / 4));
-        return droppingDeletions(options)
-                .setTableFormatConfig(table)
-                .setCompressionType(CompressionType.LZ4_COMPRESSION)
-                .setForceConsistencyChecks(true)
-                .setWriteBufferSize(memtableBytes)
-                .setTargetFileSizeBase(fileBytes)
-                .setMaxBytesForLevelBase(4 * fileBytes)
-                .setMaxWriteBufferNumber(4)
-                .setLevelCompactionDynamicLevelBytes(true)
-                .setEnableBlobFiles(true)
-                .setMinBlobSize(config.blobBytes())
-                .setBlobCompressionType(CompressionType.LZ4_COMPRESSION)
-                .setEnableBlobGarbageCollection(true);
     }
 }

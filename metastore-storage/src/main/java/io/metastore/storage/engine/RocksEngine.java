@@ -158,8 +158,23 @@ public final class RocksEngine implements KvEngine {
         try (WriteBatch nativeBatch = new WriteBatch(ours.serialized())) {
             RocksDatabase open = database;
             open.db.write(open.writes, nativeBatch);
+            open.compression.written(ours.bytes());
         } catch (RocksDBException failure) {
             throw failed("write", failure);
+        } finally {
+            guard.exit();
+        }
+    }
+
+    @Override
+    public boolean isWriteStalled() {
+        if (!guard.tryEnter()) {
+            return false;
+        }
+        try {
+            return RocksStatistics.isWriteStalled(database.db);
+        } catch (RocksDBException failure) {
+            throw failed("reading statistics", failure);
         } finally {
             guard.exit();
         }

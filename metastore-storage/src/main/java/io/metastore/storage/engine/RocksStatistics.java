@@ -37,10 +37,13 @@ final class RocksStatistics {
         return Collections.unmodifiableMap(reader.values);
     }
 
-    private void addWrites() throws RocksDBException {
-        boolean stalled = db.getLongProperty("rocksdb.is-write-stopped") > 0
+    static boolean isWriteStalled(RocksDB db) throws RocksDBException {
+        return db.getLongProperty("rocksdb.is-write-stopped") > 0
                 || db.getLongProperty("rocksdb.actual-delayed-write-rate") > 0;
-        add(EngineStatistic.WRITE_STALLED, stalled ? 1 : 0);
+    }
+
+    private void addWrites() throws RocksDBException {
+        add(EngineStatistic.WRITE_STALLED, isWriteStalled(db) ? 1 : 0);
         add(EngineStatistic.RUNNING_COMPACTIONS, (double) db.getLongProperty("rocksdb.num-running-compactions"));
         Map<String, String> totals = db.getMapProperty("rocksdb.dbstats");
         add(EngineStatistic.WRITE_STALL_SECONDS, number(totals, "db.user_write_stall_micros") / MICROS_PER_SECOND);

@@ -9,6 +9,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDBException;
 
 class RocksDatabaseTest {
@@ -63,6 +64,31 @@ class RocksDatabaseTest {
             assertThat(database.db.getLongProperty(history, "rocksdb.block-cache-usage"))
                     .isLessThan(4_000_000);
             database.db.continueBackgroundWork();
+        }
+    }
+
+    @Test
+    void largeHistoryIsCompressedAcrossValues(@TempDir Path directory) throws RocksDBException {
+        byte[] value = new byte[10_000];
+        new Random(1).nextBytes(value);
+        try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT);
+                FlushOptions flush = new FlushOptions()) {
+            ColumnFamilyHandle history = database.family(Bucket.REV);
+            HistoryCompression compression =
+                    new HistoryCompression(database.db, history, EngineConfig.DEFAULT, 1_000_000);
+            long[] sizes = new long[2];
+            for (byte file = 0; file < 2; file++) {
+                compression.written(1_200_000);
+                for (byte i = 0; i < 120; i++) {
+                    database.db.put(history, database.writes, new byte[] {file, i}, value);
+                }
+                database.db.flush(flush, history);
+                sizes[file] = database.db.getLongProperty(history, "rocksdb.live-sst-files-size");
+            }
+
+            assertThat(sizes[0]).isGreaterThan(1_200_000);
+            assertThat(sizes[1] - sizes[0]).isLessThan(120_000);
+            assertThat(database.db.get(history, new byte[] {1, 60})).isEqualTo(value);
         }
     }
 

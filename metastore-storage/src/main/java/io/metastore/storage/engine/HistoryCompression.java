@@ -1,0 +1,78 @@
+package io.metastore.storage.engine;
+
+import java.util.concurrent.atomic.AtomicLong;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Switches new history files from LZ4 to Zstandard once they are large enough for disk space to matter more than CPU time.
+ * A dictionary per file compresses across similar values, as a large block would, but a read still decompresses little more
+ * than its own value. All levels use one algorithm, so that RocksDB can move a flushed file down without rewriting it.
+ * Thread-safe.
+ */
+final class HistoryCompression {
+    /** As much as the Raft log can hold between two snapshots. */
+    static final long LARGE_BYTES = 256L << 20;
+
+    /** Each file in use needs its dictionary in the cache, and a smaller engine has many small files. */
+    private static final long MIN_ENGINE_BYTES_FOR_DICTIONARIES = 64L << 20;
+
+    private static final int DICTIONARY_BYTES = 32 << 10;
+
+    /** The start of a file, from which its dictionary is sampled. Training one would triple the time of a flush. */
+    private static final int DICTIONARY_SOURCE_BYTES = 1 << 20;
+
+    /** The size is checked this often while that many bytes are written. */
+    private static final int CHECKS = 16;
+
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryCompression.class);
+
+    private final RocksDB db;
+    private final ColumnFamilyHandle history;
+    private final long largeBytes;
+    private final int dictionaryBytes;
+    private final AtomicLong bytesUntilCheck = new AtomicLong();
+    private volatile boolean finished;
+
+    HistoryCompression(RocksDB db, ColumnFamilyHandle history, EngineConfig config, long largeBytes) {
+        this.dictionaryBytes = config.nativeBytes() < MIN_ENGINE_BYTES_FOR_DICTIONARIES ? 0 : DICTIONARY_BYTES;
+        this.db = db;
+        this.history = history;
+        this.largeBytes = largeBytes;
+    }
+
+    /** The database must be open. */
+    void written(long bytes) {
+        if (finished || bytesUntilCheck.addAndGet(-bytes) > 0) {
+            return;
+        }
+        bytesUntilCheck.set(largeBytes / CHECKS);
+        try {
+            if (db.getLongProperty(history, "rocksdb.live-sst-files-size") >= largeBytes) {
+                db.setOptions(history, zstandard());
+                finished = true;
+            }
+        } catch (RocksDBException failure) {
+            LOG.warn("cannot switch the compression of history, retrying later: {}", failure.getMessage());
+        } catch (ReflectiveOperationException failure) {
+            finished = true;
+            LOG.warn("this version of rocksdbjni cannot switch the compression of history", failure);
+        }
+    }
+
+    /** The binding's builder lacks these options, and writes compression types in a form that RocksDB rejects. */
+    private MutableColumnFamilyOptions zstandard() throws ReflectiveOperationException {
+        String[] names = {"compression", "compression_opts"};
+        String[] values = {
+            "kZSTD",
+            "{level=1;max_dict_bytes=" + dictionaryBytes + ";max_dict_buffer_bytes=" + DICTIONARY_SOURCE_BYTES + "}"
+        };
+        var constructor = MutableColumnFamilyOptions.class.getDeclaredConstructor(String[].class, String[].class);
+        constructor.setAccessible(true);
+        return constructor.newInstance(names, values);
+    }
+}

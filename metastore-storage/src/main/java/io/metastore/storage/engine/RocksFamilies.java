@@ -1,0 +1,159 @@
+package io.metastore.storage.engine;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Properties;
+import java.util.function.Consumer;
+import org.rocksdb.AbstractNativeReference;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompressionType;
+import org.rocksdb.DBOptions;
+import org.rocksdb.IndexType;
+import org.rocksdb.LRUCache;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.TablePropertiesCollectorFactory;
+
+/** Builds the options of RocksDB's column families. Files are self-describing, so any release reads what these write. */
+final class RocksFamilies {
+    private static final long KIBIBYTE = 1 << 10;
+    private static final long MEBIBYTE = 1 << 20;
+
+    /** The share of a memtable for its Bloom filter: ten bits per key with 64-byte records. Few are smaller. */
+    private static final double BUFFER_FILTER_SHARE = 0.02;
+    /** RocksDB compacts a file that has this many deletions in a window of twice as many records. */
+    private static final long DENSE_DELETIONS = 8192;
+
+    private final EngineConfig config;
+    private final LRUCache cache;
+    private final Consumer<AbstractNativeReference> owner;
+
+    /** @param owner receives each native object, to close it after the database */
+    RocksFamilies(EngineConfig config, LRUCache cache, Consumer<AbstractNativeReference> owner) {
+        this.config = config;
+        this.cache = cache;
+        this.owner = owner;
+    }
+
+    private <T extends AbstractNativeReference> T own(T handle) {
+        owner.accept(handle);
+        return handle;
+    }
+
+    List<ColumnFamilyDescriptor> descriptors() {
+        BloomFilter bloom = own(new BloomFilter(10, false));
+        ColumnFamilyOptions plain = own(familyOptions(withInsertHints(), table(4 * KIBIBYTE)));
+        BlockBasedTableConfig filtered = table(4 * KIBIBYTE)
+                .setFilterPolicy(bloom)
+                .setPartitionFilters(true)
+                .setWholeKeyFiltering(true);
+        // A put of a new key looks it up first. Bloom filters let that lookup skip memtables as well as files.
+        ColumnFamilyOptions keys = own(familyOptions(withInsertHints(), filtered)
+                .setMemtablePrefixBloomSizeRatio(BUFFER_FILTER_SHARE)
+                .setMemtableWholeKeyFiltering(true));
+        // A block that is half full ends before a record that does not fit, so a large value is read alone.
+        BlockBasedTableConfig records = table(8 * KIBIBYTE).setBlockSizeDeviation(50);
+        ColumnFamilyOptions history = own(familyOptions(withBlobCache(config.blobCacheBytes()), records));
+        List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
+        descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, plain));
+        for (int id = 1; id <= Bucket.maxId(); id++) {
+            Bucket bucket = Bucket.ofId(id);
+            ColumnFamilyOptions options =
+                    switch (bucket) {
+                        case KV -> keys;
+                        case REV -> history;
+                        case META, LEASE, LEASE_KEY, AUTH, MEMBER, ALARM, COUNT -> plain;
+                    };
+            byte[] name = bucket.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
+            descriptors.add(new ColumnFamilyDescriptor(name, options));
+        }
+        return descriptors;
+    }
+
+    /**
+     * Indexes and filters are partitioned, because those of a large store exceed the cache, and a miss would read a whole
+     * one. Prefix compression keeps the pinned top level small with long keys.
+     */
+    private BlockBasedTableConfig table(long blockBytes) {
+        return new BlockBasedTableConfig()
+                .setBlockCache(cache)
+                .setBlockSize(blockBytes)
+                .setFormatVersion(6)
+                .setIndexType(IndexType.kTwoLevelIndexSearch)
+                .setMetadataBlockSize(8 * KIBIBYTE)
+                .setIndexBlockRestartInterval(16)
+                .setCacheIndexAndFilterBlocks(true)
+                .setCacheIndexAndFilterBlocksWithHighPriority(true)
+                .setPinL0FilterAndIndexBlocksInCache(true);
+    }
+
+    /**
+     * Adds a blob cache. Without it, each get rereads, verifies and decompresses a large value. The Java binding
+     * accepts this cache only as an option string, so it cannot share the block cache.
+     */
+    private static ColumnFamilyOptions withBlobCache(long bytes) {
+        Properties text = new Properties();
+        text.setProperty(
+                "blob_cache", "{capacity=" + bytes + ";num_shard_bits=" + RocksDatabase.shardBits(bytes) + "}");
+        return textOptions(text);
+    }
+
+    /** Starts each memtable insert from the previous one's position, so that the keys of a range need no search each. */
+    private static ColumnFamilyOptions withInsertHints() {
+        Properties text = new Properties();
+        text.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.1");
+        return textOptions(text);
+    }
+
+    /** Parses options for which the Java binding has no setter, and adds those that all families share. */
+    private static ColumnFamilyOptions textOptions(Properties text) {
+        // By default, the blocks of deleted files stay cached until evicted, so an idle member never frees them.
+        text.setProperty("uncache_aggressiveness", "10000");
+        ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(text);
+        if (options == null) {
+            throw new EngineException("RocksDB rejects " + text);
+        }
+        return options;
+    }
+
+    /**
+     * Triggers compaction of files with many deletions. Cursors must skip deleted records until their files are
+     * compacted, which level sizes alone may never trigger. The Java binding has this setting only in {@link Options},
+     * so this method returns a copy and closes {@code family}.
+     */
+    private static ColumnFamilyOptions droppingDeletions(ColumnFamilyOptions family) {
+        try (family;
+                DBOptions unused = new DBOptions();
+                Options both = new Options(unused, family);
+                var collector = TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
+                        2 * DENSE_DELETIONS, DENSE_DELETIONS, 0)) {
+            both.setTablePropertiesCollectorFactory(List.of(collector));
+            return new ColumnFamilyOptions(both);
+        }
+    }
+
+    private ColumnFamilyOptions familyOptions(ColumnFamilyOptions options, BlockBasedTableConfig table) {
+        long memtableBytes = Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3));
+        // RocksDB's file and level sizes assume 64 MiB memtables. With small ones, it would rewrite a large file after
+        // every few flushes, and stall writes.
+        long fileBytes = Math.max(4 * MEBIBYTE, Math.min(64 * MEBIBYTE, memtableBytes * 9 / 4));
+        return droppingDeletions(options)
+                .setTableFormatConfig(table)
+                .setCompressionType(CompressionType.LZ4_COMPRESSION)
+                .setForceConsistencyChecks(true)
+                .setWriteBufferSize(memtableBytes)
+                .setTargetFileSizeBase(fileBytes)
+                .setMaxBytesForLevelBase(4 * fileBytes)
+                .setMaxWriteBufferNumber(4)
+                .setLevelCompactionDynamicLevelBytes(true)
+                .setEnableBlobFiles(true)
+                .setMinBlobSize(config.blobBytes())
+                .setBlobCompressionType(CompressionType.LZ4_COMPRESSION)
+                .setEnableBlobGarbageCollection(true);
+    }
+}

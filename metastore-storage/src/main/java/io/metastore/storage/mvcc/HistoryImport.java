@@ -6,6 +6,7 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
+import io.metastore.storage.mvcc.internal.cache.InlineValues;
 import io.metastore.storage.mvcc.internal.cache.RecordCache;
 import io.metastore.storage.mvcc.internal.count.KeyCounts;
 import io.metastore.storage.mvcc.internal.record.History;
@@ -55,7 +56,10 @@ public final class HistoryImport {
         this.leases = leases;
         History history = new History(engine);
         this.keys = new CurrentKeys(
-                engine, new RecordCache(CACHE_BYTES, 0, null, history), history, MvccConfig.MAX_WHOLE_BYTES);
+                engine,
+                new RecordCache(CACHE_BYTES, 0, null, history),
+                history,
+                new InlineValues(MvccConfig.DEFAULT, () -> bytesInUse));
     }
 
     /**

@@ -12,7 +12,8 @@ import java.util.Locale;
  * @param compactionBatch records that compaction erases between pauses
  * @param compactionPause the length of a pause
  * @param hashedRecords a compaction of more records skips its hash
- * @param maxWholeBytes a larger KeyValue is stored only in history, so reading it takes two lookups
+ * @param maxWholeBytes a larger KeyValue is stored only in history, so reading it takes two lookups; once the store
+ * exceeds {@code cacheBytes}, that applies to all but tiny ones
  */
 public record MvccConfig(
         long cacheBytes,

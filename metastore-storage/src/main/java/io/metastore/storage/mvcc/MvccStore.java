@@ -63,6 +63,11 @@ public final class MvccStore implements AutoCloseable {
         state.keys().prefetch(key);
     }
 
+    /** Apply thread: whether writes have waited for many disk reads since the last true result. */
+    public boolean needsPrefetch() {
+        return state.keys().takeSlowLookups();
+    }
+
     /** Live keys as of the current revision. */
     public long liveKeys() {
         return count(KeyRange.ALL, 0);

@@ -305,7 +305,7 @@ public final class StateMachine implements AutoCloseable {
 
     /** Like {@link #defragment}, but leaves {@link #dbSize} and the defragmentation metrics unchanged. */
     public void compactFiles() {
-        requireFreeSpace(2 * dbSizeInUse() + REWRITE_MARGIN_BYTES);
+        requireFreeSpace(2 * Math.min(dbSizeInUse(), engine.bytesUsed()) + REWRITE_MARGIN_BYTES);
         engine.compact();
     }
 

@@ -20,6 +20,8 @@ class WriterLookupTest {
     /** The bucket of each engine lookup. */
     private final List<Object> lookups = new ArrayList<>();
 
+    private long diskMillis;
+
     private final StoreFixture store = new StoreFixture(observed(new MemoryEngine()));
 
     private KvEngine observed(KvEngine engine) {
@@ -27,9 +29,24 @@ class WriterLookupTest {
                 KvEngine.class.getClassLoader(), new Class<?>[] {KvEngine.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("get")) {
                         lookups.add(arguments[0]);
+                        Thread.sleep(diskMillis);
                     }
                     return method.invoke(engine, arguments);
                 });
+    }
+
+    @Test
+    void lookupsThatWaitForTheDiskRequestPrefetchingAndCachedOnesDoNot() {
+        diskMillis = 1;
+        for (int i = 0; i < 10; i++) {
+            store.put("k" + i, "1");
+        }
+        assertThat(store.mvcc.needsPrefetch()).isTrue();
+
+        for (int i = 0; i < 10; i++) {
+            store.put("k" + i, "2");
+        }
+        assertThat(store.mvcc.needsPrefetch()).isFalse();
     }
 
     @Test

@@ -18,16 +18,22 @@ import org.jspecify.annotations.Nullable;
  * Cached access to the {@code kv} column family, which holds the newest record of each key,
  * including tombstones until they are compacted. It may be ahead of the published revision; older
  * versions are in {@link History}.
- * <p>For a large KeyValue {@code kv} holds only the metadata, because writing it twice would cost
- * more I/O than a second lookup on reads.
+ * <p>{@code kv} holds only the metadata, unless {@link InlineValues} allows a copy of the value. Readers accept both forms
+ * for any size.
  */
 public final class CurrentKeys {
     private static final byte[] NOTHING = {};
 
+    /** A lookup in the page cache takes a fraction of this, and a read from even a fast disk about as long. */
+    private static final long SLOW_LOOKUP_NANOS = 100_000;
+
+    /** Of the latest 64. A few can be due to preemption or garbage collection. */
+    private static final int MANY_SLOW_LOOKUPS = 8;
+
     private final KvEngine engine;
     private final RecordCache cache;
     private final History history;
-    private final int maxWholeBytes;
+    private final InlineValues inline;
     // Confined to the writer.
     private final byte[] scratch = new byte[CurrentRecord.MAX_NUMBERS_BYTES];
     // The writer's last lookup since its last write (null if none), and the result. Meanwhile
@@ -35,16 +41,14 @@ public final class CurrentKeys {
     private @Nullable Key lastLookupKey;
     private @Nullable KeyVersion found;
 
-    /**
-     * Creates the accessor.
-     *
-     * @param maxWholeBytes a longer KeyValue is in history only
-     */
-    public CurrentKeys(KvEngine engine, RecordCache cache, History history, int maxWholeBytes) {
+    /** One bit for each of the writer's latest engine lookups, which is set if it was slow. */
+    private long slowLookups;
+
+    public CurrentKeys(KvEngine engine, RecordCache cache, History history, InlineValues inline) {
         this.engine = engine;
         this.cache = cache;
         this.history = history;
-        this.maxWholeBytes = maxWholeBytes;
+        this.inline = inline;
     }
 
     /**
@@ -91,23 +95,38 @@ public final class CurrentKeys {
     public @Nullable KeyVersion newestForWriter(Key key) {
         Key last = lastLookupKey;
         if (last == null || !last.equals(key)) {
-            found = newestMetadata(key);
+            found = cache.numbers(key);
+            if (found == null) {
+                long start = System.nanoTime();
+                found = loadMetadata(key);
+                slowLookups = slowLookups << 1 | (System.nanoTime() - start > SLOW_LOOKUP_NANOS ? 1 : 0);
+            }
             lastLookupKey = key;
         }
         return found;
     }
 
-    /** Whether {@code kv} holds the whole KeyValue of such a version, and not only its metadata. */
+    /** Writer only: whether many of its lookups since the last true result have waited for the disk. */
+    public boolean takeSlowLookups() {
+        boolean many = Long.bitCount(slowLookups) >= MANY_SLOW_LOOKUPS;
+        if (many) {
+            slowLookups = 0;
+        }
+        return many;
+    }
+
+    /** Whether {@code kv} gets the whole KeyValue of such a version now. For a stored version, this is only a hint. */
     boolean storesValueOf(KeyVersion version) {
-        return version.keyValueLength() <= maxWholeBytes || version.isTombstone();
+        return inline.allows(version.keyValueLength()) || version.isTombstone();
     }
 
     /** Like {@link #newest}, but never reads a large value. */
     public @Nullable KeyVersion newestMetadata(Key key) {
         KeyVersion cached = cache.numbers(key);
-        if (cached != null) {
-            return cached;
-        }
+        return cached != null ? cached : loadMetadata(key);
+    }
+
+    private @Nullable KeyVersion loadMetadata(Key key) {
         int stamp = cache.stamp(key);
         byte[] stored = engine.get(Bucket.KV, key.bytes());
         if (stored == null) {

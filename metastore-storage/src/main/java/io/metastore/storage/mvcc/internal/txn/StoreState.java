@@ -5,6 +5,7 @@ import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
+import io.metastore.storage.mvcc.internal.cache.InlineValues;
 import io.metastore.storage.mvcc.internal.cache.RecordCache;
 import io.metastore.storage.mvcc.internal.count.KeyCounts;
 import io.metastore.storage.mvcc.internal.count.LiveDelta;
@@ -57,7 +58,7 @@ public final class StoreState {
         this.config = config;
         this.history = new History(engine);
         this.cache = new RecordCache(config.cacheBytes(), config.spillBytes(), engine.directory(), history);
-        this.keys = new CurrentKeys(engine, cache, history, config.maxWholeBytes());
+        this.keys = new CurrentKeys(engine, cache, history, new InlineValues(config, size::inUse));
         this.staging = new Staging(engine, history, keys);
         this.rows = new CommittedRows(engine);
         load();

@@ -16,11 +16,13 @@ import io.metastore.raft.internal.node.StartChecks;
 import io.metastore.raft.internal.rpc.MemberNodeOptions;
 import io.metastore.raft.internal.rpc.PeerCallMeter;
 import io.metastore.raft.internal.rpc.PeerRequests;
+import io.metastore.raft.internal.runtime.ApplyLag;
 import io.metastore.raft.internal.runtime.FatalErrors;
 import io.metastore.raft.internal.runtime.NodeStatus;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.runtime.RaftThreads;
+import io.metastore.raft.internal.snapshot.LogRetention;
 import io.metastore.raft.internal.snapshot.ReplayPrefetcher;
 import io.metastore.raft.internal.snapshot.SnapshotCheck;
 import io.metastore.raft.internal.snapshot.SnapshotFiles;
@@ -51,6 +53,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -109,6 +112,8 @@ public final class RaftNode implements AutoCloseable {
     private final SnapshotFiles snapshotFiles;
     private final SnapshotRateLimiter snapshotLimiter;
     private final LogTruncator logTruncator;
+    private final LogRetention retention;
+    private final ApplyLag lag;
     private final CommitIndexBroadcaster commitBroadcaster;
     private final LeaderAppender appender;
     private final AtomicLong inFlightBytes = new AtomicLong();
@@ -236,6 +241,8 @@ public final class RaftNode implements AutoCloseable {
                 observer);
         logTruncator = new LogTruncator(node, segments, config.segmentBytes() / 2, this::isReplicated);
         snapshotLimiter = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
+        retention = new LogRetention(config.maxInFlightBytes());
+        lag = new ApplyLag(machine.appliedIndex(), System.nanoTime());
         snapshotTaker = new SnapshotTaker(node, machine, nodeStatus, fatal);
         snapshots = new SnapshotTrigger(
                 threads.snapshot(),
@@ -243,6 +250,7 @@ public final class RaftNode implements AutoCloseable {
                 config.snapshotEveryEntries(),
                 config.snapshotEveryBytes(),
                 this::isFollowerRecovering,
+                this::retainsLog,
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
         snapshotRefresh = new SnapshotRefresh(this::isSnapshotOutdated, snapshots::request, System::nanoTime);
@@ -255,13 +263,18 @@ public final class RaftNode implements AutoCloseable {
                 threads.names(),
                 snapshotLimiter,
                 threads.timer(),
-                observer);
+                observer,
+                lag);
         listening = config.transport().listen(config.memberId(), peerRequests);
     }
 
     private void init() throws RaftStartException {
         var prefetcher = new ReplayPrefetcher(
-                segments, machine::prefetch, threads.names().factory("raft-prefetch"), System::nanoTime);
+                segments,
+                machine::prefetch,
+                machine::needsPrefetch,
+                threads.names().factory("raft-prefetch"),
+                System::nanoTime);
         ApplyLoop applyLoop =
                 new ApplyLoop(machine, snapshotFiles, segments, prefetcher, config.memberId(), fatal, new Applied());
         PeerCallMeter meter =
@@ -292,6 +305,7 @@ public final class RaftNode implements AutoCloseable {
             initialized = node.init(options);
             if (initialized) {
                 node.onApplied(reads::applied);
+                node.onApplied(lag::applied);
                 config.transport().eventLoop().ifPresent(node::scheduleHeartbeatsOn);
                 everyElectionTimeout(new StalledReplicatorWatchdog(node, threads::onSnapshotThread));
             }
@@ -315,6 +329,14 @@ public final class RaftNode implements AutoCloseable {
                 node, nodeStatus, segments, diskTimeoutNanos, reconfiguration::handOver, threads::onOwnThread));
         everyElectionTimeout(
                 new MissingReplicatorWatchdog(node, progress, reconfiguration::handOver, threads::onSnapshotThread));
+        everyElectionTimeout(() -> {
+            if (snapshotBytes() >= LogRetention.MIN_SNAPSHOT_BYTES
+                    && leadership().self()) {
+                threads.onSnapshotThread(this::updateRetention);
+            } else {
+                retention.clear();
+            }
+        });
         var unused = threads.node()
                 .scheduleWithFixedDelay(
                         elections::repeatVoteRequests,
@@ -414,6 +436,34 @@ public final class RaftNode implements AutoCloseable {
         return index > 0 && maxBytes > 0 && segments.bytesAfter(index) > maxBytes && !isFollowerRecovering();
     }
 
+    /** Whether automatic snapshots wait, because the next one would truncate entries that a follower needs. */
+    boolean retainsLog() {
+        return retention.isNeeded(snapshotFiles.newestIndex());
+    }
+
+    private void updateRetention() {
+        long term = leadership().term();
+        List<LogRetention.Follower> followers = peers().map(member -> new LogRetention.Follower(
+                        member, progress.lastLogIndex(member, term), progress.isRecovering(member)))
+                .toList();
+        retention.update(
+                new LogRetention.Sizes(
+                        segments.firstIndex(),
+                        segments.lastIndex(),
+                        segments.bytesAfter(0),
+                        snapshotBytes(),
+                        Math.min(
+                                Directories.log(config.dir()).toFile().getUsableSpace(),
+                                config.dir().toFile().getUsableSpace())),
+                followers);
+    }
+
+    private Stream<Long> peers() {
+        RaftMembers members = members();
+        return Stream.concat(members.voters().stream(), members.learners().stream())
+                .filter(member -> member != config.memberId());
+    }
+
     private boolean isConnected(long member) {
         return node.getRpcService().isConnected(PeerIds.of(member).getEndpoint());
     }
@@ -427,12 +477,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     private boolean isReplicated(long index) {
-        RaftMembers members = members();
         return !leadership().self()
                 || (!isFollowerRecovering()
-                        && Stream.concat(members.voters().stream(), members.learners().stream())
-                                .filter(member -> member != config.memberId())
-                                .allMatch(member -> lastLogIndexOf(member).orElse(index) >= index));
+                        && peers().allMatch(member -> lastLogIndexOf(member).orElse(index) >= index));
     }
 
     // ---- membership
@@ -578,6 +625,13 @@ public final class RaftNode implements AutoCloseable {
         return segments.durableIndex() - nodeStatus.applied() > entries && committedIndex() - appliedIndex() > entries;
     }
 
+    /** For how long this member has known of a committed entry that it has not applied. Does not block. */
+    public Duration applyLag() {
+        long now = System.nanoTime();
+        lag.committed(node.lastQuorumIndex(), now); // no peer tells the leader
+        return Duration.ofNanos(lag.nanos(now));
+    }
+
     private long whileActive(LongSupplier index) {
         try {
             return index.getAsLong();
@@ -594,6 +648,7 @@ public final class RaftNode implements AutoCloseable {
         @Override
         public void applied(long index, int entries, long bytes) {
             nodeStatus.applied(index);
+            lag.applied(index);
             reads.applied(index);
             snapshots.applied(entries, bytes);
         }

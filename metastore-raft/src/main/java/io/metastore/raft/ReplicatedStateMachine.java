@@ -30,6 +30,11 @@ public interface ReplicatedStateMachine {
      */
     default void prefetch(ByteBuffer data) {}
 
+    /** Whether recent entries have waited for disk reads that {@link #prefetch} could have done. */
+    default boolean needsPrefetch() {
+        return false;
+    }
+
     /**
      * Advances the applied index past an entry without payload. May be deferred until the next {@link #apply} or {@link
      * #save}.

@@ -2,7 +2,9 @@ package io.metastore.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.raft.internal.snapshot.LogRetention;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,6 +74,48 @@ class LogTruncationTest {
             node.truncateLog();
 
             assertThat(logFiles(group, leader)).isGreaterThan(4);
+        }
+    }
+
+    @Test
+    void followerOfALargeStoreReturnsWithoutASnapshot() throws Exception {
+        try (LocalGroup group = new LocalGroup(dir, 3)) {
+            group.snapshotEvery = 10;
+            for (long id = 1; id <= 3; id++) {
+                group.run(id, new LargeMachine());
+            }
+            group.startAll().addMany(5);
+            RaftNode leader = group.node(group.awaitLeader());
+            leader.snapshotNow().get();
+            long absent = group.awaitFollower();
+            LocalGroup.eventually(
+                    "the follower has reported its log",
+                    () -> leader.lastLogIndexOf(absent).orElse(0) == leader.lastLogIndex());
+            group.stop(absent);
+            group.addMany(1);
+            leader.snapshotNow().get();
+            LocalGroup.eventually("the log is retained", leader::retainsLog);
+
+            for (int i = 0; i < 50; i++) {
+                group.addMany(2);
+            }
+            group.start(absent);
+
+            group.awaitAgreement();
+            assertThat(group.machine(absent).loads).hasValue(0);
+            LocalGroup.eventually("the log is released", () -> !leader.retainsLog());
+        }
+    }
+
+    /** Its snapshots have a sparse file, which makes them worth avoiding. */
+    private static final class LargeMachine extends CounterMachine {
+        @Override
+        public SnapshotWork save(Path directory) throws IOException {
+            try (RandomAccessFile file =
+                    new RandomAccessFile(directory.resolve("large").toFile(), "rw")) {
+                file.setLength(LogRetention.MIN_SNAPSHOT_BYTES);
+            }
+            return super.save(directory);
         }
     }
 

@@ -165,7 +165,7 @@ public final class ApplyLoop extends StateMachineAdapter {
         boolean loaded = snapshots.load(reader);
         if (loaded) {
             if (machine.appliedIndex() > before) {
-                prefetcher.snapshotInstalled();
+                prefetcher.start();
             }
             // Also reported when start-up keeps the existing state, whose entries are not replayed.
             applied = Math.max(applied, machine.appliedIndex());

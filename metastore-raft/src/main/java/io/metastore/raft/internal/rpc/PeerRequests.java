@@ -24,6 +24,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftObserver;
+import io.metastore.raft.internal.runtime.ApplyLag;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.ThreadNames;
 import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
@@ -56,6 +57,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     private final Runnable onDisconnect;
     private final FollowerReadIndexPolicy reads;
     private final RaftObserver observer;
+    private final ApplyLag lag;
     private final ThreadPoolExecutor executor;
     private final SnapshotRateLimiter snapshotLimiter;
     private final ScheduledExecutorService timer;
@@ -77,7 +79,9 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
             ThreadNames names,
             SnapshotRateLimiter snapshotLimiter,
             ScheduledExecutorService timer,
-            RaftObserver observer) {
+            RaftObserver observer,
+            ApplyLag lag) {
+        this.lag = lag;
         this.node = node;
         this.inline = inline;
         this.failover = failover;
@@ -120,6 +124,9 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         }
         try {
             Message request = known.parseRequest(body);
+            if (request instanceof AppendEntriesRequest append) {
+                lag.committed(append.getCommittedIndex(), System.nanoTime());
+            }
             PeerConnection connection = connections.computeIfAbsent(from, this::connectionOf);
             Runnable task = () -> serve(known, request, connection, reply);
             if (!(inline && PeerMethods.isShort(request, body.length) && tryInline(request, connection, task))) {

@@ -53,6 +53,11 @@ public final class PeerProgress {
         recovering.add(member);
     }
 
+    /** Whether the follower was sent a snapshot and has not caught up since. */
+    public boolean isRecovering(long member) {
+        return recovering.contains(member);
+    }
+
     /** Whether a reachable follower is installing a snapshot, or has installed one and not yet reached {@code index}. */
     public boolean isAnyRecovering(long index, long term, LongPredicate reachable) {
         return recovering.stream()

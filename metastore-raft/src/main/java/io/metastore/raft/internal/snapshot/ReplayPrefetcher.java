@@ -8,14 +8,16 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the state machine warm its caches for upcoming entries while a follower replays the log after a snapshot install.
- * With empty caches the apply thread would wait for one disk read per key, and could be slower than the leader's.
+ * Lets the state machine warm its caches for the backlog of entries, after a snapshot install and whenever it waits for
+ * the disk. The apply thread would otherwise wait for one read per key, and could be slower than the leader's. With warm
+ * caches, prefetching would only decode each entry twice.
  * Confined to the apply thread.
  */
 public final class ReplayPrefetcher implements AutoCloseable {
@@ -23,26 +25,32 @@ public final class ReplayPrefetcher implements AutoCloseable {
 
     private static final int THREADS = 4;
     /** Entries closer than this to the applied index are not prefetched: the apply thread would reach them first. */
-    static final int MIN_DISTANCE = 16;
+    static final int MIN_DISTANCE = 2;
 
     static final int MAX_DISTANCE = 256;
     /** Bounds memory. Larger entries mostly have few keys for their size. */
     static final int MAX_ENTRY_BYTES = 256 << 10;
-    /** The replay is over after this long without a backlog. */
-    private static final long CAUGHT_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** Prefetching hides the waits that started it, so it pauses after this long to let them show again. */
+    private static final long RUN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final SegmentedLog log;
     private final Consumer<ByteBuffer> prefetch;
+    private final BooleanSupplier needed;
     private final LongSupplier nanoTime;
     private final ThreadPoolExecutor pool;
 
-    private boolean replaying;
-    private long backlogNanos;
+    private boolean running;
+    private long startNanos;
     private long next;
     private volatile long applied;
 
     public ReplayPrefetcher(
-            SegmentedLog log, Consumer<ByteBuffer> prefetch, ThreadFactory threads, LongSupplier nanoTime) {
+            SegmentedLog log,
+            Consumer<ByteBuffer> prefetch,
+            BooleanSupplier needed,
+            ThreadFactory threads,
+            LongSupplier nanoTime) {
+        this.needed = needed;
         this.log = log;
         this.prefetch = prefetch;
         this.nanoTime = nanoTime;
@@ -57,23 +65,23 @@ public final class ReplayPrefetcher implements AutoCloseable {
         pool.allowCoreThreadTimeOut(true);
     }
 
-    public void snapshotInstalled() {
-        replaying = true;
-        backlogNanos = nanoTime.getAsLong();
+    /** Starts prefetching, because the caches are cold. */
+    public void start() {
+        running = true;
+        startNanos = nanoTime.getAsLong();
     }
 
     /** Called before the entries up to {@code index} are applied. */
     public void applying(long index) {
-        if (!replaying) {
+        if (needed.getAsBoolean()) {
+            start();
+        }
+        running = running && nanoTime.getAsLong() - startNanos < RUN_NANOS;
+        if (!running) {
             return;
         }
         applied = index;
         long last = Math.min(log.lastIndex(), index + MAX_DISTANCE);
-        if (last < index + MIN_DISTANCE) {
-            replaying = nanoTime.getAsLong() - backlogNanos < CAUGHT_UP_NANOS;
-            return;
-        }
-        backlogNanos = nanoTime.getAsLong();
         for (next = Math.max(next, index + MIN_DISTANCE); next <= last; next++) {
             long entry = next;
             pool.execute(() -> prefetch(entry));

@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,11 +23,21 @@ import org.slf4j.LoggerFactory;
 final class SnapshotDownloads {
     private static final Logger log = LoggerFactory.getLogger(SnapshotDownloads.class);
 
+    /** For the manifest, and the metadata of the state that is opened from the snapshot. */
+    static final long MARGIN_BYTES = 2 << 20;
+
     private final Path snapshots;
     private final Path directory;
     private final Predicate<String> immutable;
 
+    private final LongSupplier freeBytes;
+
     SnapshotDownloads(Path snapshots, Predicate<String> immutable) {
+        this(snapshots, immutable, snapshots.toFile()::getUsableSpace);
+    }
+
+    SnapshotDownloads(Path snapshots, Predicate<String> immutable, LongSupplier freeBytes) {
+        this.freeBytes = freeBytes;
         this.snapshots = snapshots;
         this.directory = snapshots.resolveSibling("download");
         this.immutable = immutable;
@@ -56,6 +68,23 @@ final class SnapshotDownloads {
             });
         }
         return paths;
+    }
+
+    /** Refuses a download that would fill the disk, which stops the member. The leader tries again. */
+    void requireSpace(SnapshotManifest manifest, Map<String, Path> paths) throws RemoteSnapshot.UnavailableException {
+        long missing = manifest.bytes()
+                - paths.values().stream()
+                        .mapToLong(path -> path.toFile().length())
+                        .sum();
+        long free = freeBytes.getAsLong();
+        if (free < missing + MARGIN_BYTES) {
+            throw new RemoteSnapshot.UnavailableException(String.format(
+                    Locale.ROOT,
+                    "the snapshot needs %d bytes of free space in %s, but %d are free",
+                    missing + MARGIN_BYTES,
+                    snapshots,
+                    free));
+        }
     }
 
     /** Reuses a file that an earlier transfer installed. */

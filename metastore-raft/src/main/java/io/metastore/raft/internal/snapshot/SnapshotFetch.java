@@ -104,6 +104,7 @@ public final class SnapshotFetch extends SnapshotCopier {
         SnapshotManifest manifest = remote.manifest();
         var meta = remote.meta(manifest);
         Map<String, Path> files = downloads.prepare(manifest);
+        downloads.requireSpace(manifest, files);
         log.info("receiving snapshot index={} bytes={}", manifest.index(), manifest.bytes());
         long reused = new ParallelDownload(remote, manifest, files).run(threads);
         log.info("snapshot received index={} reusedBytes={}", manifest.index(), reused);

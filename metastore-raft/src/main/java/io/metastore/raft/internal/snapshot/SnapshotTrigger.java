@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Triggers snapshots, one at a time, by applied volume or on request. Each compacts the log up to the previous
  * snapshot. Automatic snapshots are postponed while a follower receives one, because it will need the entries after it
- * (etcd: server.go, inflightSnapshots), unless the log grows far too long.
+ * (etcd: server.go, inflightSnapshots), unless the log grows far too long. A large store postpones them for longer, and
+ * also for an absent follower ({@link LogRetention}).
  */
 public final class SnapshotTrigger {
 
@@ -25,6 +26,7 @@ public final class SnapshotTrigger {
     private final long everyEntries;
     private final long everyBytes;
     private final BooleanSupplier sending;
+    private final BooleanSupplier logNeeded;
 
     // ---- apply thread
     private long entries;
@@ -39,6 +41,7 @@ public final class SnapshotTrigger {
      * Resumes the counts from before the restart; otherwise frequent restarts would prevent log compaction.
      *
      * @param sending whether a follower is receiving a snapshot
+     * @param logNeeded whether to keep the entries that the next snapshot would truncate
      * @param entries applied since the last snapshot, and {@code bytes} of them
      */
     public SnapshotTrigger(
@@ -47,6 +50,7 @@ public final class SnapshotTrigger {
             long everyEntries,
             long everyBytes,
             BooleanSupplier sending,
+            BooleanSupplier logNeeded,
             long entries,
             long bytes) {
         this.entries = entries;
@@ -56,6 +60,7 @@ public final class SnapshotTrigger {
         this.everyEntries = everyEntries;
         this.everyBytes = everyBytes;
         this.sending = sending;
+        this.logNeeded = logNeeded;
     }
 
     /** Runs on the apply thread. */
@@ -63,7 +68,10 @@ public final class SnapshotTrigger {
         entries += moreEntries;
         bytes += moreBytes;
         // Previously applied entries are reported during start-up and must not trigger a snapshot.
-        if (moreEntries > 0 && isDue(1) && (!sending.getAsBoolean() || isDue(MAX_OVERRUN_FACTOR))) {
+        if (moreEntries > 0
+                && isDue(1)
+                && !logNeeded.getAsBoolean()
+                && (!sending.getAsBoolean() || isDue(MAX_OVERRUN_FACTOR))) {
             entries = 0;
             bytes = 0;
             var unused = request();

@@ -222,6 +222,11 @@ public final class PatchedNode extends NodeImpl {
         return Math.max(getLastCommittedIndex(), internals.ballotBox().getLastCommittedIndex());
     }
 
+    /** Like {@link #commitIndex}, but ignores snapshots and takes no node lock. */
+    public long lastQuorumIndex() {
+        return internals.ballotBox().getLastCommittedIndex();
+    }
+
     /** The latest configuration with its log index and, during joint consensus, the old voters. */
     public ConfigurationEntry latestConfiguration() {
         readLock.lock();

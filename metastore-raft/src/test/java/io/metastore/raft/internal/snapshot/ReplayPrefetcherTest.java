@@ -29,6 +29,7 @@ class ReplayPrefetcherTest {
     private final List<Long> prefetched = new CopyOnWriteArrayList<>();
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
     private long now;
+    private boolean waitsForDisk;
     private SegmentedLog log;
     private ReplayPrefetcher prefetcher;
 
@@ -36,7 +37,8 @@ class ReplayPrefetcherTest {
     void open(@TempDir Path dir) throws IOException {
         log = SegmentedLog.open(dir, new LogOptions(1 << 20, 1 << 20, false), false);
         append(1, LAST);
-        prefetcher = new ReplayPrefetcher(log, data -> prefetched.add(data.getLong()), this::newThread, () -> now);
+        prefetcher = new ReplayPrefetcher(
+                log, data -> prefetched.add(data.getLong()), () -> waitsForDisk, this::newThread, () -> now);
     }
 
     @AfterEach
@@ -47,24 +49,26 @@ class ReplayPrefetcherTest {
 
     @Test
     void prefetchesEachSmallEntryInTheLookaheadWindowOnce() throws InterruptedException {
-        prefetcher.snapshotInstalled();
+        waitsForDisk = true;
         prefetcher.applying(1);
-        prefetcher.applying(5);
+        waitsForDisk = false;
+        prefetcher.applying(MIN_DISTANCE);
         for (Thread thread : threads) {
             thread.join();
         }
 
         assertThat(prefetched)
-                .containsExactlyInAnyOrderElementsOf(LongStream.rangeClosed(1 + MIN_DISTANCE, 5 + MAX_DISTANCE)
-                        .filter(index -> index != LARGE)
-                        .boxed()
-                        .toList());
+                .containsExactlyInAnyOrderElementsOf(
+                        LongStream.rangeClosed(1 + MIN_DISTANCE, MIN_DISTANCE + MAX_DISTANCE)
+                                .filter(index -> index != LARGE)
+                                .boxed()
+                                .toList());
     }
 
     @Test
-    void isIdleBeforeAnInstallAndAfterCatchingUp() throws IOException {
+    void isIdleWhileTheCachesAreWarm() throws IOException {
         prefetcher.applying(1);
-        prefetcher.snapshotInstalled();
+        prefetcher.start();
         now += Duration.ofMinutes(1).toNanos();
         prefetcher.applying(LAST);
         append(LAST + 1, 2 * LAST);

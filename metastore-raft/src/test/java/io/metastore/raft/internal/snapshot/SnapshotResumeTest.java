@@ -85,6 +85,21 @@ class SnapshotResumeTest {
         assertThat(installed.resolve(TABLE)).hasContent(local);
     }
 
+    @Test
+    void refusesATransferWhoseMissingBytesDoNotFitTheDisk() throws Exception {
+        long free = SnapshotDownloads.MARGIN_BYTES + 4;
+        SnapshotDownloads downloads = new SnapshotDownloads(snapshots, TABLE::equals, () -> free);
+        SnapshotManifest manifest = manifest(TABLE, 1);
+        Map<String, Path> paths = downloads.prepare(manifest);
+
+        assertThatThrownBy(() -> downloads.requireSpace(manifest, paths))
+                .isExactlyInstanceOf(RemoteSnapshot.UnavailableException.class)
+                .hasMessageContainingAll("needs " + (free + 8), free + " are free", snapshots.toString());
+
+        interruptTransfer(TABLE);
+        downloads.requireSpace(manifest, paths);
+    }
+
     private void interruptTransfer(String name) {
         assertThatThrownBy(() -> transfer(name, 1, 8)).isExactlyInstanceOf(RemoteSnapshot.UnavailableException.class);
         offsets.clear();

@@ -11,6 +11,7 @@ class SnapshotTriggerTest {
 
     private int taken;
     private boolean sending;
+    private boolean logNeeded;
 
     private final SnapshotTrigger trigger = new SnapshotTrigger(
             Runnable::run,
@@ -21,6 +22,7 @@ class SnapshotTriggerTest {
             10,
             1000,
             () -> sending,
+            () -> logNeeded,
             0,
             0);
 
@@ -53,8 +55,19 @@ class SnapshotTriggerTest {
     }
 
     @Test
+    void postponesSnapshotsForAsLongAsTheLogIsNeeded() {
+        logNeeded = true;
+        trigger.applied(1000, 100_000);
+        assertThat(taken).isZero();
+        logNeeded = false;
+        trigger.applied(1, 0);
+        assertThat(taken).isEqualTo(1);
+    }
+
+    @Test
     void countsEntriesAppliedBeforeARestart() {
-        SnapshotTrigger restarted = new SnapshotTrigger(Runnable::run, done -> taken++, 10, 1000, () -> false, 9, 0);
+        SnapshotTrigger restarted =
+                new SnapshotTrigger(Runnable::run, done -> taken++, 10, 1000, () -> false, () -> false, 9, 0);
         restarted.applied(0, 0);
         assertThat(taken).isZero();
         restarted.applied(1, 0);

@@ -38,6 +38,7 @@ import io.metastore.server.metrics.binder.RaftMetrics;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Applier;
+import io.metastore.server.replication.Backlogs;
 import io.metastore.server.replication.LeaderCalls;
 import io.metastore.server.replication.LogReader;
 import io.metastore.server.replication.OwnProposals;
@@ -46,6 +47,7 @@ import io.metastore.server.replication.ProposalService;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.replication.TimeoutCause;
+import io.metastore.server.scheduler.WritePacer;
 import io.metastore.server.standby.Standby;
 import io.metastore.server.tls.PeerClientTls;
 import io.metastore.storage.cluster.Member;
@@ -320,7 +322,11 @@ final class MemberStarter {
                 memberId, raft, peers.network(), own, applier, instrumentation.requests(), new ProposalGate(state));
         LeaderCalls leader = new LeaderCalls(raft::latestLeadership, peers.network(), threads.timer());
         applier.onLeadership(leader::leadershipChanged);
-        Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer, leader);
+        Backlogs.serve(raft, peers.network());
+        Backlogs backlogs = new Backlogs(
+                memberId, storage.engine(), state.members(), applier, peers.network(), config.electionTimeout());
+        WritePacer pacer = new WritePacer(backlogs, threads.timer(), config.heartbeatInterval());
+        Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer, leader, pacer);
         startRemovalMonitor(replica);
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(

@@ -297,6 +297,11 @@ public final class Applier implements ReplicatedStateMachine {
     }
 
     @Override
+    public boolean needsPrefetch() {
+        return state.store().needsPrefetch();
+    }
+
+    @Override
     public boolean isImmutable(String fileName) {
         return KvEngine.isImmutable(fileName);
     }

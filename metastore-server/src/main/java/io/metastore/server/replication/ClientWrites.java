@@ -88,6 +88,16 @@ public final class ClientWrites implements WriteWindow.Pipeline {
         return replica.applier().clocks().apply().nanos(now);
     }
 
+    @Override
+    public double share(long now) {
+        return replica.pacer().share(now);
+    }
+
+    @Override
+    public void delayed(long nanos) {
+        replica.pacer().delayed(nanos);
+    }
+
     private final class Scheduled implements WriteWindow.Write, OutcomeListener {
         private final WriteWindow window;
         private final ServerCall<?, ?> call;
@@ -128,6 +138,14 @@ public final class ClientWrites implements WriteWindow.Pipeline {
                     || (neededNanos > 0
                             && deadline != null
                             && deadline.timeRemaining(TimeUnit.NANOSECONDS) < neededNanos);
+        }
+
+        /** Leaves three quarters of the caller's time for the pipeline. */
+        @Override
+        public boolean canWait(long now) {
+            long waited = now - queuedNanos;
+            return waited < maxWaitNanos / 4
+                    && (deadline == null || 3 * waited < deadline.timeRemaining(TimeUnit.NANOSECONDS));
         }
 
         /** Unlike a timeout, this error tells the client that the write had no effect. */

@@ -2,6 +2,7 @@ package io.metastore.server.replication;
 
 import io.metastore.raft.RaftNode;
 import io.metastore.server.peer.PeerNetwork;
+import io.metastore.server.scheduler.WritePacer;
 import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 
@@ -14,4 +15,5 @@ public record Replica(
         PeerNetwork peers,
         RaftNode raft,
         Proposer proposer,
-        LeaderCalls leader) {}
+        LeaderCalls leader,
+        WritePacer pacer) {}

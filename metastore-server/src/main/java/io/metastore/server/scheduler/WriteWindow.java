@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * log, so more would only delay other clients. The rest wait here. Confined to the connection's event loop.
  *
  * <p>The window is measured in apply time: one slice, plus the round trip to disks and peers. It grows by any time that
- * the apply thread idles, so a slow link, a stall or an election does not close it.
+ * the apply thread idles, so a slow link, a stall or an election does not close it. While the {@link WritePacer} limits
+ * its share of the apply thread, it also delays writes, but never for long enough to fail them.
  */
 public final class WriteWindow {
     /** The backlog that a connection may put in front of the others, and the interval at which waiting writes are checked. */
@@ -30,6 +31,12 @@ public final class WriteWindow {
 
         /** The total time that the apply thread has worked. */
         long applyNanos(long now);
+
+        /** The share of the apply thread that one window may use, up to 1. */
+        double share(long now);
+
+        /** Records a delay that was due to the share. */
+        void delayed(long nanos);
     }
 
     /** A write that gets exactly one call of {@link #propose} or {@link #drop}. */
@@ -42,6 +49,9 @@ public final class WriteWindow {
 
         /** Whether its caller has left, or will have left after {@code neededNanos}. */
         boolean isExpired(long now, long neededNanos);
+
+        /** Whether it can wait longer without a risk of expiring. */
+        boolean canWait(long now);
 
         void drop();
     }
@@ -66,6 +76,11 @@ public final class WriteWindow {
     /** The shorter of the last two latencies, which one pause cannot raise. */
     private long latencyNanos;
 
+    /** The apply time of started writes that the window's share had not covered at {@link #creditedAt}. */
+    private long debtNanos;
+
+    private long creditedAt;
+
     private boolean draining;
     private boolean sweepScheduled;
 
@@ -80,11 +95,11 @@ public final class WriteWindow {
     }
 
     public void submit(Write write) {
-        if (waiting.isEmpty() && isOpen()) {
+        long now = pipeline.nanoTime();
+        if (waiting.isEmpty() && isOpen() && !exceedsShare(now)) {
             start(write);
             return;
         }
-        long now = pipeline.nanoTime();
         if (waiting.isEmpty()) {
             waitingSince = now;
         }
@@ -135,7 +150,19 @@ public final class WriteWindow {
         return excess < 0 || timed == null || excess < idleNanos(pipeline.nanoTime());
     }
 
+    private boolean exceedsShare(long now) {
+        double share = pipeline.share(now);
+        debtNanos = share >= 1 ? 0 : Math.max(0, debtNanos - (long) ((now - creditedAt) * share));
+        creditedAt = now;
+        return debtNanos > SLICE_NANOS;
+    }
+
+    private boolean delaysNext(long now) {
+        return exceedsShare(now) && waiting.element().canWait(now);
+    }
+
     private void start(Write write) {
+        debtNanos = Math.min(debtNanos, SLICE_NANOS) + meanApplyNanos;
         if (timed == null) {
             timed = write;
             timedSince = pipeline.nanoTime();
@@ -154,7 +181,7 @@ public final class WriteWindow {
             long now = pipeline.nanoTime();
             // Under overload, each write would leave the queue just in time to expire in the pipeline.
             long needed = now - waitingSince < OVERLOAD_NANOS ? 0 : 2 * latencyNanos;
-            while (!waiting.isEmpty() && isOpen()) {
+            while (!waiting.isEmpty() && isOpen() && !delaysNext(now)) {
                 Write next = waiting.remove();
                 if (next.isExpired(now, needed)) {
                     next.drop();
@@ -181,6 +208,9 @@ public final class WriteWindow {
         waiting.removeIf(write -> write.isExpired(now, 0) && expired.add(write));
         expired.forEach(Write::drop);
         drain();
+        if (!waiting.isEmpty() && isOpen() && delaysNext(now)) {
+            pipeline.delayed(SLICE_NANOS);
+        }
         scheduleSweep();
     }
 }

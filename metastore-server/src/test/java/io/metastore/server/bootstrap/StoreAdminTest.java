@@ -78,7 +78,7 @@ class StoreAdminTest {
                 long before = state.dbSize();
                 diskFull = true;
 
-                var admin = new StoreAdmin(new Replica(1, state, quota, applier, null, raft, proposer, null));
+                var admin = new StoreAdmin(new Replica(1, state, quota, applier, null, raft, proposer, null, null));
                 admin.wipe(List.of(admin), 0);
 
                 assertThat(state.store().liveKeys()).isZero();

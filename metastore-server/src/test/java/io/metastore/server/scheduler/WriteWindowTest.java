@@ -31,16 +31,20 @@ class WriteWindowTest implements WriteWindow.Pipeline {
     private int dropped;
     private int inTime;
     private int late;
+    private double share = 1;
+    private long delayedNanos;
 
     private final class Simulated implements WriteWindow.Write {
         final long cost;
         final long deadline;
+        final long delayLimit;
         long committed;
         long worked;
 
         Simulated(long cost, long timeout) {
             this.cost = cost;
             this.deadline = now + timeout;
+            this.delayLimit = now + timeout / 4;
         }
 
         @Override
@@ -52,6 +56,11 @@ class WriteWindowTest implements WriteWindow.Pipeline {
 
         @Override
         public void waits(long since) {}
+
+        @Override
+        public boolean canWait(long at) {
+            return at < delayLimit;
+        }
 
         @Override
         public boolean isExpired(long at, long neededNanos) {
@@ -73,6 +82,16 @@ class WriteWindowTest implements WriteWindow.Pipeline {
     @Override
     public long applyNanos(long at) {
         return applyNanos;
+    }
+
+    @Override
+    public double share(long at) {
+        return share;
+    }
+
+    @Override
+    public void delayed(long nanos) {
+        delayedNanos += nanos;
     }
 
     private void afterSlice(Runnable task) {
@@ -135,6 +154,41 @@ class WriteWindowTest implements WriteWindow.Pipeline {
         assertThat(waiting).isPositive();
         assertThat(idleWhileWaiting).isZero();
         assertThat(backlog()).isLessThanOrEqualTo(WriteWindow.SLICE_NANOS + roundTrip + 2 * cost);
+    }
+
+    @Test
+    void bulkWriterGetsItsShareAndRecoversAtOnce() {
+        share = 0.1;
+        submit(5000, 2 * MILLI, 600 * SECOND);
+        run(10 * SECOND);
+        assertThat(applyNanos).isBetween(SECOND * 9 / 10, SECOND * 11 / 10);
+        assertThat(delayedNanos).isGreaterThan(8 * SECOND);
+
+        share = 1;
+        run(2 * WriteWindow.SLICE_NANOS);
+        idleWhileWaiting = 0;
+        run(SECOND);
+        assertThat(idleWhileWaiting).isZero();
+    }
+
+    @Test
+    void lightWriterIsNeverDelayedByItsShare() {
+        share = WritePacer.MIN_SHARE;
+        for (int i = 0; i < 2000; i++) {
+            submit(1, STEP, SECOND);
+            assertThat(waiting).isZero();
+            run(2 * MILLI);
+        }
+    }
+
+    @Test
+    void shareNeverFailsAWrite() {
+        share = WritePacer.MIN_SHARE;
+        submit(1000, 2 * MILLI, 4 * SECOND);
+
+        run(4 * SECOND);
+
+        assertThat(inTime).isEqualTo(1000);
     }
 
     @Test

@@ -130,6 +130,14 @@ public final class MemberMetrics {
 
     private void proposals() {
         metrics.gauge(
+                "metastore_apply_lag_seconds",
+                "Time for which this member has known of a committed entry that it has not applied.",
+                () -> replica.raft().applyLag().toNanos() / 1e9);
+        metrics.counter(
+                "metastore_write_pacing_seconds_total",
+                "Time that connections with bulk writes waited for a lagging voter or a RocksDB write stall.",
+                replica.pacer()::delaySeconds);
+        metrics.gauge(
                 "etcd_server_proposals_pending",
                 "The current number of pending proposals to commit.",
                 replica.proposer()::pendingCommands);

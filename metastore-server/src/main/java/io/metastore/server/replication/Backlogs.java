@@ -1,0 +1,74 @@
+package io.metastore.server.replication;
+
+import io.metastore.raft.RaftNode;
+import io.metastore.server.peer.PeerNetwork;
+import io.metastore.server.scheduler.WritePacer;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.engine.KvEngine;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Reports the backlog of the local engine and of the other voters to the {@link WritePacer}. */
+public final class Backlogs implements WritePacer.Cluster {
+    /** The request is empty. The response is the member's apply lag in nanoseconds, as eight big-endian bytes. */
+    private static final String APPLY_LAG = "ApplyLag";
+
+    private final long self;
+    private final KvEngine engine;
+    private final MemberStore members;
+    private final Applier applier;
+    private final PeerNetwork peers;
+    private final Duration timeout;
+
+    public Backlogs(
+            long self, KvEngine engine, MemberStore members, Applier applier, PeerNetwork peers, Duration timeout) {
+        this.self = self;
+        this.engine = engine;
+        this.members = members;
+        this.applier = applier;
+        this.peers = peers;
+        this.timeout = timeout;
+    }
+
+    /** Starts responding to the polls of peers. */
+    public static void serve(RaftNode raft, PeerNetwork peers) {
+        peers.handle(
+                APPLY_LAG,
+                (from, body, reply) -> reply.answered(ByteBuffer.allocate(Long.BYTES)
+                        .putLong(raft.applyLag().toNanos())
+                        .array()));
+    }
+
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public long applyNanos(long now) {
+        return applier.clocks().apply().nanos(now);
+    }
+
+    @Override
+    public boolean isEngineStalled() {
+        return engine.isWriteStalled();
+    }
+
+    @Override
+    public List<Long> otherVoters() {
+        return members.members().stream()
+                .filter(member -> !member.learner() && member.id() != self)
+                .map(Member::id)
+                .toList();
+    }
+
+    @Override
+    public CompletableFuture<Duration> lagOf(long member) {
+        return peers.call(member, APPLY_LAG, new byte[0], timeout)
+                .thenApply(
+                        response -> Duration.ofNanos(ByteBuffer.wrap(response).getLong()));
+    }
+}

@@ -305,7 +305,10 @@ public final class RaftNode implements AutoCloseable {
             initialized = node.init(options);
             if (initialized) {
                 node.onApplied(reads::applied);
-                node.onApplied(lag::applied);
+                node.onApplied(index -> {
+                    lag.applied(index);
+                    lag.committed(node.lastQuorumIndex(), System.nanoTime());
+                });
                 config.transport().eventLoop().ifPresent(node::scheduleHeartbeatsOn);
                 everyElectionTimeout(new StalledReplicatorWatchdog(node, threads::onSnapshotThread));
             }
@@ -444,7 +447,9 @@ public final class RaftNode implements AutoCloseable {
     private void updateRetention() {
         long term = leadership().term();
         List<LogRetention.Follower> followers = peers().map(member -> new LogRetention.Follower(
-                        member, progress.lastLogIndex(member, term), progress.isRecovering(member)))
+                        member,
+                        progress.lastLogIndex(member, term),
+                        progress.isRecovering(member) && isConnected(member)))
                 .toList();
         retention.update(
                 new LogRetention.Sizes(
@@ -452,9 +457,7 @@ public final class RaftNode implements AutoCloseable {
                         segments.lastIndex(),
                         segments.bytesAfter(0),
                         snapshotBytes(),
-                        Math.min(
-                                Directories.log(config.dir()).toFile().getUsableSpace(),
-                                config.dir().toFile().getUsableSpace())),
+                        LogRetention.spareBytes(Directories.log(config.dir()), config.dir())),
                 followers);
     }
 

@@ -81,6 +81,7 @@ class LogTruncationTest {
     void followerOfALargeStoreReturnsWithoutASnapshot() throws Exception {
         try (LocalGroup group = new LocalGroup(dir, 3)) {
             group.snapshotEvery = 10;
+            group.electionTimeout = Duration.ofSeconds(2);
             for (long id = 1; id <= 3; id++) {
                 group.run(id, new LargeMachine());
             }
@@ -88,6 +89,7 @@ class LogTruncationTest {
             RaftNode leader = group.node(group.awaitLeader());
             leader.snapshotNow().get();
             long absent = group.awaitFollower();
+            group.addMany(1);
             LocalGroup.eventually(
                     "the follower has reported its log",
                     () -> leader.lastLogIndexOf(absent).orElse(0) == leader.lastLogIndex());

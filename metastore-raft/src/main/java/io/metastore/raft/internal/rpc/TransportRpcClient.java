@@ -268,6 +268,10 @@ public final class TransportRpcClient implements RpcClient {
 
         private void complete(@Nullable Message response, @Nullable Exception failure) {
             if (method.name().equals(PeerMethods.INSTALL_SNAPSHOT)) {
+                if (response instanceof InstallSnapshotResponse install
+                        && install.getErrorResponse().getErrorCode() == InstallSnapshotBackoff.NO_SPACE.getNumber()) {
+                    progress.snapshotRefused(member);
+                }
                 snapshots.answered(
                         member,
                         response,

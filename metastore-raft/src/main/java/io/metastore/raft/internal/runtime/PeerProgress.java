@@ -53,6 +53,11 @@ public final class PeerProgress {
         recovering.add(member);
     }
 
+    /** A follower without space for the snapshot must not keep the leader from freeing its own. */
+    public void snapshotRefused(long member) {
+        recovering.remove(member);
+    }
+
     /** Whether the follower was sent a snapshot and has not caught up since. */
     public boolean isRecovering(long member) {
         return recovering.contains(member);

@@ -1,9 +1,11 @@
 package io.metastore.raft.internal.snapshot;
 
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * Decides whether the leader keeps its log for a follower that is absent, behind or receiving a snapshot. The log may
@@ -23,7 +25,7 @@ public final class LogRetention {
     private static final long NONE = Long.MAX_VALUE;
 
     /** The leader's files. */
-    public record Sizes(long firstIndex, long lastIndex, long logBytes, long snapshotBytes, long freeBytes) {}
+    public record Sizes(long firstIndex, long lastIndex, long logBytes, long snapshotBytes, long spareBytes) {}
 
     /**
      * A follower or learner.
@@ -38,45 +40,53 @@ public final class LogRetention {
     /** The assumed log end of each follower that has not responded. */
     private Map<Long, Long> assumed = Map.of();
 
-    private volatile long neededAfter = NONE;
+    private volatile long firstNeeded = NONE;
 
     /** @param indexBytes the heap that the index of the log may use */
     public LogRetention(long indexBytes) {
         this.maxEntries = indexBytes / INDEX_BYTES_PER_ENTRY;
     }
 
-    /** Whether a follower still needs entries up to the index. Any thread. */
+    /** The free space of the fullest disk, less an eighth of its size, which covers the reserve that raises an alarm. */
+    public static long spareBytes(Path... directories) {
+        return Stream.of(directories)
+                .map(Path::toFile)
+                .mapToLong(disk -> disk.getUsableSpace() - disk.getTotalSpace() / 8)
+                .min()
+                .orElse(0);
+    }
+
+    /** Whether a follower needs an entry up to the index. It also needs its last one, whose term the leader compares. */
     public boolean isNeeded(long index) {
-        return neededAfter < index;
+        return firstNeeded <= index;
     }
 
     /** The leader calls it periodically. */
     public synchronized void update(Sizes sizes, List<Follower> followers) {
         boolean hasCapacity =
-                sizes.logBytes() < sizes.freeBytes() / 2 && sizes.lastIndex() - sizes.firstIndex() < maxEntries;
-        long beforeLog = sizes.firstIndex() - 1;
+                sizes.logBytes() < sizes.spareBytes() / 2 && sizes.lastIndex() - sizes.firstIndex() < maxEntries;
         Map<Long, Long> stillAssumed = new HashMap<>();
         long lowest = NONE;
         for (Follower follower : followers) {
-            long lastIndex = follower.lastIndex().orElse(assumed.getOrDefault(follower.id(), beforeLog));
+            long lastIndex = follower.lastIndex().orElse(assumed.getOrDefault(follower.id(), sizes.firstIndex()));
             if (follower.lastIndex().isEmpty()) {
                 stillAssumed.put(follower.id(), lastIndex);
             }
             // Giving up on a recovering follower would waste its transfer.
             boolean benefits = follower.recovering()
                     ? sizes.logBytes() < sizes.snapshotBytes()
-                    : lastIndex >= beforeLog && sizes.logBytes() < sizes.snapshotBytes() / SNAPSHOT_DIVISOR;
+                    : lastIndex >= sizes.firstIndex() && sizes.logBytes() < sizes.snapshotBytes() / SNAPSHOT_DIVISOR;
             if (hasCapacity && benefits) {
                 lowest = Math.min(lowest, lastIndex);
             }
         }
         assumed = stillAssumed;
-        neededAfter = lowest;
+        firstNeeded = lowest;
     }
 
     /** Keeps nothing until the next {@link #update}. */
     public synchronized void clear() {
         assumed = Map.of();
-        neededAfter = NONE;
+        firstNeeded = NONE;
     }
 }

@@ -26,6 +26,14 @@ final class SnapshotDownloads {
     /** For the manifest, and the metadata of the state that is opened from the snapshot. */
     static final long MARGIN_BYTES = 2 << 20;
 
+    static final class NoSpaceException extends RemoteSnapshot.UnavailableException {
+        private static final long serialVersionUID = 1;
+
+        NoSpaceException(String detail) {
+            super(detail);
+        }
+    }
+
     private final Path snapshots;
     private final Path directory;
     private final Predicate<String> immutable;
@@ -71,14 +79,14 @@ final class SnapshotDownloads {
     }
 
     /** Refuses a download that would fill the disk, which stops the member. The leader tries again. */
-    void requireSpace(SnapshotManifest manifest, Map<String, Path> paths) throws RemoteSnapshot.UnavailableException {
+    void requireSpace(SnapshotManifest manifest, Map<String, Path> paths) throws NoSpaceException {
         long missing = manifest.bytes()
                 - paths.values().stream()
                         .mapToLong(path -> path.toFile().length())
                         .sum();
         long free = freeBytes.getAsLong();
         if (free < missing + MARGIN_BYTES) {
-            throw new RemoteSnapshot.UnavailableException(String.format(
+            throw new NoSpaceException(String.format(
                     Locale.ROOT,
                     "the snapshot needs %d bytes of free space in %s, but %d are free",
                     missing + MARGIN_BYTES,

@@ -86,10 +86,7 @@ public final class SnapshotFetch extends SnapshotCopier {
             reader = storage.open();
         } catch (UnavailableException e) {
             log.warn("snapshot not received reason={}", e.getMessage());
-            setError(
-                    e instanceof DamagedException ? InstallSnapshotBackoff.CORRUPT : RaftError.EINTERNAL,
-                    "%s",
-                    e.getMessage());
+            setError(errorOf(e), "%s", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             setError(RaftError.EINTR, "interrupted");
@@ -98,6 +95,13 @@ public final class SnapshotFetch extends SnapshotCopier {
             // This code makes jraft stop the node.
             setError(RaftError.EIO, "a snapshot cannot be written: %s", e);
         }
+    }
+
+    private static RaftError errorOf(UnavailableException failure) {
+        if (failure instanceof SnapshotDownloads.NoSpaceException) {
+            return InstallSnapshotBackoff.NO_SPACE;
+        }
+        return failure instanceof DamagedException ? InstallSnapshotBackoff.CORRUPT : RaftError.EINTERNAL;
     }
 
     private void takeOver() throws IOException, UnavailableException, InterruptedException {

@@ -19,6 +19,9 @@ public final class InstallSnapshotBackoff {
     /** The error with which a follower reports that a snapshot file does not match its manifest. */
     public static final RaftError CORRUPT = RaftError.EBADNODE;
 
+    /** The error with which a follower reports that the snapshot does not fit its disk. */
+    public static final RaftError NO_SPACE = RaftError.ECATCHUP;
+
     private static final long FIRST_PAUSE_MILLIS = 200;
     private static final int MAX_DOUBLINGS = 6;
 

@@ -20,9 +20,10 @@ class LogRetentionTest {
     @CsvSource(textBlock = """
             # scenario,                   follower, recovering, last index, log GiB, free GiB, kept
             absent,                       1500,     false,      5000,       3,       100,      true
-            needs the first entry,        1000,     false,      5000,       3,       100,      true
-            needs a snapshot anyway,      999,      false,      5000,       3,       100,      false
-            has all that a snapshot cuts, 2000,     false,      5000,       3,       100,      false
+            needs the first entry,        1001,     false,      5000,       3,       100,      true
+            needs a snapshot anyway,      1000,     false,      5000,       3,       100,      false
+            ends at the snapshot,         2000,     false,      5000,       3,       100,      true
+            beyond the snapshot,          2001,     false,      5000,       3,       100,      false
             a transfer is faster,         1500,     false,      5000,       4,       100,      false
             in a transfer,                0,        true,       5000,       15,      100,      true
             in a transfer without end,    0,        true,       5000,       16,      100,      false

@@ -93,7 +93,7 @@ class SnapshotResumeTest {
         Map<String, Path> paths = downloads.prepare(manifest);
 
         assertThatThrownBy(() -> downloads.requireSpace(manifest, paths))
-                .isExactlyInstanceOf(RemoteSnapshot.UnavailableException.class)
+                .isInstanceOf(SnapshotDownloads.NoSpaceException.class)
                 .hasMessageContainingAll("needs " + (free + 8), free + " are free", snapshots.toString());
 
         interruptTransfer(TABLE);

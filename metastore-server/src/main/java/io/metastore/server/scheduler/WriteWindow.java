@@ -81,6 +81,12 @@ public final class WriteWindow {
 
     private long creditedAt;
 
+    /** Whether the share has delayed a write since the last sweep. */
+    private boolean delayed;
+
+    /** Whether the last sweep found a write that cannot wait, which suspends the share. */
+    private boolean urgent;
+
     private boolean draining;
     private boolean sweepScheduled;
 
@@ -96,7 +102,7 @@ public final class WriteWindow {
 
     public void submit(Write write) {
         long now = pipeline.nanoTime();
-        if (waiting.isEmpty() && isOpen() && !exceedsShare(now)) {
+        if (waiting.isEmpty() && isOpen() && !delays(now)) {
             start(write);
             return;
         }
@@ -150,15 +156,14 @@ public final class WriteWindow {
         return excess < 0 || timed == null || excess < idleNanos(pipeline.nanoTime());
     }
 
-    private boolean exceedsShare(long now) {
+    /** Whether the next write must wait for the window's share. */
+    private boolean delays(long now) {
         double share = pipeline.share(now);
         debtNanos = share >= 1 ? 0 : Math.max(0, debtNanos - (long) ((now - creditedAt) * share));
         creditedAt = now;
-        return debtNanos > SLICE_NANOS;
-    }
-
-    private boolean delaysNext(long now) {
-        return exceedsShare(now) && waiting.element().canWait(now);
+        boolean waits = debtNanos > SLICE_NANOS && !urgent;
+        delayed |= waits;
+        return waits;
     }
 
     private void start(Write write) {
@@ -181,7 +186,7 @@ public final class WriteWindow {
             long now = pipeline.nanoTime();
             // Under overload, each write would leave the queue just in time to expire in the pipeline.
             long needed = now - waitingSince < OVERLOAD_NANOS ? 0 : 2 * latencyNanos;
-            while (!waiting.isEmpty() && isOpen() && !delaysNext(now)) {
+            while (!waiting.isEmpty() && isOpen() && !delays(now)) {
                 Write next = waiting.remove();
                 if (next.isExpired(now, needed)) {
                     next.drop();
@@ -190,6 +195,7 @@ public final class WriteWindow {
                 }
             }
         } finally {
+            urgent &= !waiting.isEmpty();
             draining = false;
         }
     }
@@ -207,10 +213,12 @@ public final class WriteWindow {
         List<Write> expired = new ArrayList<>();
         waiting.removeIf(write -> write.isExpired(now, 0) && expired.add(write));
         expired.forEach(Write::drop);
-        drain();
-        if (!waiting.isEmpty() && isOpen() && delaysNext(now)) {
+        if (delayed) {
+            delayed = false;
             pipeline.delayed(SLICE_NANOS);
         }
+        urgent = debtNanos > 0 && waiting.stream().anyMatch(write -> !write.canWait(now));
+        drain();
         scheduleSweep();
     }
 }

@@ -182,6 +182,29 @@ class WriteWindowTest implements WriteWindow.Pipeline {
     }
 
     @Test
+    void delayOfASequentialWriterIsRecorded() {
+        share = WritePacer.MIN_SHARE;
+        while (now < SECOND) {
+            if (waiting == 0 && log.isEmpty()) {
+                submit(1, 4 * STEP, SECOND);
+            }
+            run(STEP);
+        }
+        assertThat(delayedNanos).isGreaterThan(SECOND / 2);
+    }
+
+    @Test
+    void writeWithAShortDeadlineSuspendsTheShareForThoseBeforeIt() {
+        share = WritePacer.MIN_SHARE;
+        submit(50, 2 * MILLI, 600 * SECOND);
+        submit(1, 2 * MILLI, SECOND / 2);
+
+        run(SECOND / 2);
+
+        assertThat(inTime).isEqualTo(51);
+    }
+
+    @Test
     void shareNeverFailsAWrite() {
         share = WritePacer.MIN_SHARE;
         submit(1000, 2 * MILLI, 4 * SECOND);

@@ -27,6 +27,9 @@ public final class ValueLoader {
     /** A scan gives up when it passes more records than this per value found. */
     private static final int MAX_STEPS_PER_VALUE = 4;
 
+    /** A longer KeyValue has a block of history to itself. */
+    private static final int MAX_SHARING_BYTES = 4 << 10;
+
     private final History history;
     private final CurrentKeys keys;
     private final ClockCache<Revision, byte[]> records;
@@ -97,7 +100,7 @@ public final class ValueLoader {
         List<Revision> revisions = new ArrayList<>(missing.size());
         missing.forEach(i -> revisions.add(versions.get(i).record().revision()));
         // A block of small records probably serves later batches too. A block of large ones does not.
-        boolean fillCache = missing.stream().anyMatch(i -> keys.storesValueOf(versions.get(i)));
+        boolean fillCache = missing.stream().anyMatch(i -> versions.get(i).keyValueLength() <= MAX_SHARING_BYTES);
         List<byte @Nullable []> stored = history.readAll(revisions, fillCache);
         for (int m = 0; m < missing.size(); m++) {
             int i = missing.get(m);

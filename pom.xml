@@ -83,7 +83,7 @@
       SlowReaderTest, WatchRegressionTest, WatchThreadsTest,
       AdmissionTest, AuditLogTest, ChangedSettingsTest, ClientTlsTest, ClusterMetricsTest, ContinuousBackupTest, DiskSpaceTest,
       DowngradeTest, Http2ClientsTest, LeaderChangeTest,
-      LivenessTest, LocalClusterTest, MemberProfilesTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
+      LivenessTest, LocalClusterTest, LostVolumesTest, MemberProfilesTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
       PeerTlsTest, RestrictedBucketTest, RevisionCheckerTest, S3ConnectionTest, S3StorageTest, SnapshotStreamTest,
       SourceAddressesTest, StandbyTest,
       FailoverTest, JoinTest, MetaStoreLifecycleTest, RecipeFaultsTest, RemoteBuilderTest, RemoteContractTest, RetentionTest,

@@ -633,11 +633,12 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <test>*MistakesIT</test>
+                  <test>*MistakesIT,SelfHealingIT</test>
                   <reportNameSuffix>mistakes</reportNameSuffix>
                   <systemPropertyVariables>
                     <mistakes.steps>100</mistakes.steps>
                     <mistakes.members>3</mistakes.members>
+                    <healing.full>true</healing.full>
                   </systemPropertyVariables>
                 </configuration>
               </execution>

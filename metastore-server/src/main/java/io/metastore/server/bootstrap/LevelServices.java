@@ -66,12 +66,17 @@ final class LevelServices {
      * would count as upgraded, and stay at the lowest level until all peers respond.
      */
     static void markIfRestored(DataDirectory data, StateMachine state) throws StartException {
-        MemberStore members = state.members();
-        if (!members.members().isEmpty()
-                && members.clusterVersion().isEmpty()
-                && members.levels().activeMembers().isEmpty()) {
+        if (isRestored(state)) {
             Identity.read(data).write(data);
         }
+    }
+
+    /** Whether the state has members, but none of them has started. */
+    static boolean isRestored(StateMachine state) {
+        MemberStore members = state.members();
+        return !members.members().isEmpty()
+                && members.clusterVersion().isEmpty()
+                && members.levels().activeMembers().isEmpty();
     }
 
     /** Returns the capacity of a member in this JVM. */

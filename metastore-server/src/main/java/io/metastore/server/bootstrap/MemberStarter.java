@@ -13,6 +13,8 @@ import io.metastore.server.cluster.Bootstrap;
 import io.metastore.server.cluster.ClusterPeers;
 import io.metastore.server.cluster.DataLossDetector;
 import io.metastore.server.cluster.ForcedCluster;
+import io.metastore.server.cluster.HistoryKeeper;
+import io.metastore.server.cluster.JoinRequests;
 import io.metastore.server.cluster.LeaderLog;
 import io.metastore.server.cluster.MemberAttributesPublisher;
 import io.metastore.server.cluster.MemberListFlusher;
@@ -22,6 +24,7 @@ import io.metastore.server.corruption.InitialCheck;
 import io.metastore.server.corruption.PeerHashes;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
+import io.metastore.server.data.MisplacedRestore;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.data.StartException;
 import io.metastore.server.etcdimport.EtcdImport;
@@ -50,6 +53,7 @@ import io.metastore.server.replication.TimeoutCause;
 import io.metastore.server.scheduler.WritePacer;
 import io.metastore.server.standby.Standby;
 import io.metastore.server.tls.PeerClientTls;
+import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
@@ -67,9 +71,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -109,6 +115,9 @@ final class MemberStarter {
 
     /** Completes when a peer reports that this member has served before, but the data directory has no record of it. */
     private final CompletableFuture<Void> dataLoss = new CompletableFuture<>();
+
+    /** Completes with an explanation when too many voters have another history. */
+    private final CompletableFuture<String> otherHistory = new CompletableFuture<>();
 
     /**
      * @param closer receives every resource as soon as it is open, so that a failed start can release it
@@ -156,18 +165,31 @@ final class MemberStarter {
         }
     }
 
-    private record Peers(Cluster cluster, PeerNetwork network, DataLossDetector dataLossDetector, PeerHashes hashes) {}
+    private record Peers(
+            Cluster cluster,
+            PeerNetwork network,
+            DataLossDetector dataLossDetector,
+            PeerHashes hashes,
+            HistoryKeeper history,
+            JoinRequests joins) {}
 
     /** Starts the member and returns when it serves clients. */
     RunningMember build()
             throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
+        MisplacedRestore.check(
+                config.dataDir(),
+                config.initialCluster().automatic(),
+                ClusterIds.ofInitialMember(
+                        texts(config.advertisePeerUrls()),
+                        config.initialCluster().token()));
         EtcdImport.runIfNeeded(config);
         DataDirectory data = closer.register(DataDirectory.open(config.dataDir()));
         LogScan logScan = scanLog(data);
         ClientListeners listeners = ClientListeners.reserve(config, closer);
         PeerDialer dialer = new PeerDialer(PeerClientTls.load(config.peers().tls()));
-        Bootstrap bootstrap = Bootstrap.of(config, data, dialer);
+        WaitingProbes probes = closer.register(new WaitingProbes());
         closer.register(threads);
+        Bootstrap bootstrap = bootstrap(data, listeners, dialer, probes);
         Instrumentation instrumentation = Instrumentation.start(config.slow().apply(), threads);
         Storage storage = openStorage(data);
         EngineMetrics.bind(instrumentation.metrics(), storage.engine());
@@ -180,6 +202,7 @@ final class MemberStarter {
 
         // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
         bootstrap.store(data, storage.state().appliedIndex());
+        peers.history().store();
         LevelServices.markIfRestored(data, storage.state());
         Replica replica = startRaft(storage, peers, instrumentation, logScan);
 
@@ -198,13 +221,19 @@ final class MemberStarter {
         ClientServerFactory.Prepared front = new ClientServerFactory(
                         config, replica, callers, background, threads, instrumentation, closer)
                 .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry(), standby);
+        probes.close();
         front.serveMetrics(closing::isCompletedExceptionally);
 
         LevelServices levels = new LevelServices(config, data, storage.engine(), replica);
         awaitReady(data, replica, peers, callers);
-        publisher(replica).bootstrap(cluster.effective().founders());
-        publish(replica, config.advertiseClientUrls(), levels.admit());
+        publisher(replica)
+                .bootstrap(cluster.effective().founders(), peers.history().foundingCommands());
+        List<Command> profile = new ArrayList<>(levels.admit());
+        profile.addAll(peers.history().foundingCommands()); // after the profile, which sets the level that they need
+        publish(replica, config.advertiseClientUrls(), profile);
+        peers.history().caughtUp(replica);
         caughtUp.complete(null);
+        peers.joins().start(replica, background.membership(), threads.pool("join", 1, 1));
         standby.start(instrumentation.metrics());
         MemoryEngineSwitch.finish(data, storage.engine(), replica.raft());
         background.startUpkeep(config, threads, replica, disk, heap, peers.hashes());
@@ -221,6 +250,16 @@ final class MemberStarter {
             }
         });
         return member;
+    }
+
+    private Bootstrap bootstrap(DataDirectory data, ClientListeners listeners, PeerDialer dialer, WaitingProbes probes)
+            throws StartException, IOException, InterruptedException {
+        if (!Bootstrap.isAutomatic(config, data)) {
+            return Bootstrap.of(config, data, dialer);
+        }
+        probes.start(config, listeners, threads.prefix());
+        Executor names = threads.pool("peer-names", 1, NAME_LOOKUP_QUEUE);
+        return Bootstrap.automatically(config, data, dialer, names, threads.prefix(), closing::isDone);
     }
 
     /** Null if the log can still change: a forced start appends to it, and a linked log is not locked yet. */
@@ -253,11 +292,15 @@ final class MemberStarter {
         return new Cluster(hasMemberList ? bootstrap : bootstrap.withOthers(config), forced);
     }
 
-    private Peers startPeers(Cluster cluster, Storage storage, PeerDialer dialer) throws IOException {
+    private Peers startPeers(Cluster cluster, Storage storage, PeerDialer dialer) throws IOException, StartException {
         StateMachine state = storage.state();
         Bootstrap bootstrap = cluster.effective();
         DataLossDetector dataLossDetector =
                 dataLossDetector(storage.data(), state, bootstrap.founders().size() == 1);
+        HistoryKeeper history =
+                new HistoryKeeper(storage.data(), state, bootstrap, LevelServices.isRestored(state), cluster.forced());
+        var unused = history.conflict().thenAccept(otherHistory::complete);
+        JoinRequests joins = new JoinRequests(config, history::isEmptyFounder);
         PeerNetwork network = closer.register(ClusterPeers.start(
                 config,
                 bootstrap,
@@ -267,11 +310,13 @@ final class MemberStarter {
                 threads.prefix(),
                 caughtUp,
                 this::removed,
-                dataLossDetector));
+                dataLossDetector,
+                history,
+                joins));
         host.faults().attach(network);
         ProposalService.refuseMeanwhile(network);
         PeerHashes hashes = new PeerHashes(state, network, threads.admin(), config.requestTimeout());
-        return new Peers(cluster, network, dataLossDetector, hashes);
+        return new Peers(cluster, network, dataLossDetector, hashes, history, joins);
     }
 
     private Replica startRaft(Storage storage, Peers peers, Instrumentation instrumentation, @Nullable LogScan logScan)
@@ -294,7 +339,8 @@ final class MemberStarter {
         RaftConfig raftConfig = raftConfig(
                 storage.data(), cluster.configured(), catchUpGuard.inFrontOf(peers.network(), state, memberId));
         if (cluster.forced()) {
-            ForcedCluster.force(raftConfig, state.members(), applier);
+            ForcedCluster.force(
+                    raftConfig, state.members(), applier, peers.history().forcingCommands());
         }
         SpaceGuard stateDisk = SpaceGuard.of(config.dataDir());
         // Created before Raft replays the log, because replayed membership changes are not flushed yet.
@@ -328,6 +374,8 @@ final class MemberStarter {
         WritePacer pacer = new WritePacer(backlogs, threads.timer(), config.heartbeatInterval());
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer, leader, pacer);
         startRemovalMonitor(replica);
+        Executor historyWorker = threads.pool("history", 1, 1);
+        threads.repeat(HistoryKeeper.INTERVAL, () -> peers.history().tick(replica, historyWorker));
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(
                         () -> state.appliedIndex() + state.store().operations().ranges(),
@@ -376,6 +424,9 @@ final class MemberStarter {
             // An initial member catches up by publishing its attributes, as etcd does at every start.
             await(raft.reads().catchUp(), StartupCondition.COMMITTED_ENTRIES, replica);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
+            if (peers.history().foundingCommands().isEmpty()) {
+                peers.history().caughtUp(replica); // before publishing can make it a voter, or raise the level
+            }
         }
         catchUpGuard.disarm();
         data.noteServing();
@@ -391,7 +442,10 @@ final class MemberStarter {
 
     private MemberAttributesPublisher publisher(Replica replica) {
         return new MemberAttributesPublisher(
-                replica.state().members(), replica.proposer()::submitTogether, removal::isDone, closing::isDone);
+                replica.state().members(),
+                replica.proposer()::submitTogether,
+                removal::isDone,
+                () -> closing.isDone() || otherHistory.isDone());
     }
 
     /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
@@ -405,6 +459,8 @@ final class MemberStarter {
         }
         var unused = dataLoss.thenRunAsync(
                 () -> fatal.fatal("the data is gone", Bootstrap.dataIsGone(replica.memberId())), threads.admin());
+        var unusedToo = otherHistory.thenAcceptAsync(
+                reason -> fatal.fatal("the cluster has another history", new StartException(reason)), threads.admin());
         return member;
     }
 
@@ -558,10 +614,11 @@ final class MemberStarter {
         }
     }
 
-    /** Waits without a timeout, until the condition holds or the member is closed, removed, too small or found to have lost data. */
+    /** Waits without a timeout, until the condition holds or the member is closed, removed, too small, or has lost data or another history. */
     private void await(CompletableFuture<Void> done, StartupCondition awaited, Replica replica)
             throws ExecutionException, InterruptedException, StartException {
-        CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, dataLoss, catchUpGuard.refusal());
+        CompletableFuture<?> ready =
+                CompletableFuture.anyOf(done, removal, closing, dataLoss, otherHistory, catchUpGuard.refusal());
         while (true) {
             try {
                 ready.get(WAIT_LOG_INTERVAL.toSeconds(), TimeUnit.SECONDS);
@@ -573,6 +630,9 @@ final class MemberStarter {
                 }
                 if (dataLoss.isDone()) {
                     throw Bootstrap.dataIsGone(replica.memberId());
+                }
+                if (otherHistory.isDone()) {
+                    throw new StartException(otherHistory.join());
                 }
                 catchUpGuard.check();
                 return;

@@ -15,6 +15,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.dns.Resolver;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerDiscovery;
+import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.tls.CertificateFiles;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
@@ -28,6 +29,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,6 +87,46 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             throw new StartException("interrupted while fetching the cluster's member list", e);
         }
         return found;
+    }
+
+    /** Whether the member starts with {@link #automatically}. An identity without a log is left by an interrupted start. */
+    public static boolean isAutomatic(ServerConfig config, DataDirectory data) {
+        return config.initialCluster().automatic() && !data.hasLog() && (!data.isFounded() || data.isNew());
+    }
+
+    /**
+     * Waits until a leader has added this member, or all initial members have confirmed that they have no data.
+     *
+     * @param blocking looks up the names in certificates
+     */
+    public static Bootstrap automatically(
+            ServerConfig config,
+            DataDirectory data,
+            PeerDialer dialer,
+            Executor blocking,
+            String threadPrefix,
+            BooleanSupplier closing)
+            throws StartException, IOException, InterruptedException {
+        InitialCluster cluster = configuredCluster(config, data);
+        boolean initial = cluster.peerUrlsByName().containsKey(config.name());
+        List<URI> mine;
+        try {
+            mine = initial
+                    ? cluster.requireFounder(config.name(), config.advertisePeerUrls())
+                    : config.advertisePeerUrls();
+        } catch (ConfigException wrong) {
+            throw new StartException(String.valueOf(wrong.getMessage()), wrong);
+        }
+        requireServerCertificate(config.peers());
+        AutoBootstrap waiting = new AutoBootstrap(
+                config, mine, others(cluster, mine), initial ? forNewCluster(cluster, mine) : null, dialer);
+        PeerNetwork network = ClusterPeers.listen(
+                config, new Identity(0, 0), mine, dialer, blocking, threadPrefix, () -> {}, waiting);
+        try {
+            return waiting.await(closing);
+        } finally {
+            network.close();
+        }
     }
 
     /** The initial cluster from flags or DNS. A restarting member rarely needs either. */

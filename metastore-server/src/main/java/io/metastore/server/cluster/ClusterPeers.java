@@ -1,11 +1,14 @@
 package io.metastore.server.cluster;
 
+import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.value.HostPort;
+import io.metastore.server.data.Identity;
 import io.metastore.server.peer.ClusterView;
+import io.metastore.server.peer.HistoryClaim;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.tls.ServerTls;
@@ -23,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,26 +62,21 @@ public final class ClusterPeers {
             String threadPrefix,
             CompletableFuture<Void> caughtUp,
             Runnable onRemoved,
-            DataLossDetector dataLoss)
+            DataLossDetector dataLoss,
+            HistoryKeeper history,
+            JoinRequests joins)
             throws IOException {
         long self = bootstrap.identity().memberId();
-        List<Listener> listeners = config.peers().listeners();
-        ServerTls tls = listeners.stream().anyMatch(Listener::tls)
-                ? ServerTls.load(config.peers().tls(), blocking)
-                : null;
-        PeerNetwork network = PeerNetwork.start(
-                new PeerNetwork.Settings(
-                        bootstrap.identity().clusterId(),
-                        self,
-                        advertisedUrls(config, bootstrap),
-                        listeners,
-                        tls,
-                        dialer,
-                        maxMessageBytes(config),
-                        threadPrefix,
-                        config.electionTimeout(),
-                        onRemoved),
-                new View(bootstrap.identity().clusterId(), members, dataLoss));
+        View view = new View(bootstrap.identity().clusterId(), members, dataLoss, history, joins);
+        PeerNetwork network = listen(
+                config,
+                bootstrap.identity(),
+                advertisedUrls(config, bootstrap),
+                dialer,
+                blocking,
+                threadPrefix,
+                onRemoved,
+                view);
         PeerUrlFile file = new PeerUrlFile(config.dataDir().resolve("member").resolve("peers"), bootstrap.identity());
         List<Member> contacts = new ArrayList<>(bootstrap.contacts());
         List<Member> stored = config.forceNewCluster() ? List.of() : file.peers();
@@ -99,6 +98,35 @@ public final class ClusterPeers {
         members.onChange(sync);
         var unused = caughtUp.thenRun(sync);
         return network;
+    }
+
+    static PeerNetwork listen(
+            ServerConfig config,
+            Identity identity,
+            List<URI> advertised,
+            PeerDialer dialer,
+            Executor blocking,
+            String threadPrefix,
+            Runnable onRemoved,
+            ClusterView view)
+            throws IOException {
+        List<Listener> listeners = config.peers().listeners();
+        ServerTls tls = listeners.stream().anyMatch(Listener::tls)
+                ? ServerTls.load(config.peers().tls(), blocking)
+                : null;
+        return PeerNetwork.start(
+                new PeerNetwork.Settings(
+                        identity.clusterId(),
+                        identity.memberId(),
+                        advertised,
+                        listeners,
+                        tls,
+                        dialer,
+                        maxMessageBytes(config),
+                        threadPrefix,
+                        config.electionTimeout(),
+                        onRemoved),
+                view);
     }
 
     /**
@@ -167,7 +195,9 @@ public final class ClusterPeers {
         }
     }
 
-    private record View(long clusterId, MemberStore store, DataLossDetector dataLoss) implements ClusterView {
+    private record View(
+            long clusterId, MemberStore store, DataLossDetector dataLoss, HistoryKeeper keeper, JoinRequests joins)
+            implements ClusterView {
 
         @Override
         public boolean wasRemoved(long member) {
@@ -179,6 +209,16 @@ public final class ClusterPeers {
             MembersResponse.Builder response = MembersResponse.newBuilder().setClusterId(clusterId);
             store.members().forEach(member -> response.addMembers(member.toProto()));
             return response.build();
+        }
+
+        @Override
+        public CompletableFuture<MembersResponse> answer(MembersRequest request, boolean verified) {
+            return joins.answer(request, verified, this::members);
+        }
+
+        @Override
+        public @Nullable HistoryClaim history() {
+            return keeper.claim();
         }
 
         @Override

@@ -49,10 +49,13 @@ public final class MemberAttributesPublisher {
         this.closing = closing;
     }
 
-    /** Commits the member list of a new cluster. */
-    public void bootstrap(List<Member> initialMembers) throws StartException, InterruptedException {
+    /** Commits the member list of a new cluster, in one entry with the identity of its history. */
+    public void bootstrap(List<Member> initialMembers, List<Command> identity)
+            throws StartException, InterruptedException {
         if (members.members().isEmpty() && !initialMembers.isEmpty()) {
-            agree(List.of(new Command.FoundCluster(initialMembers)));
+            List<Command> commands = new ArrayList<>(List.of(new Command.FoundCluster(initialMembers)));
+            commands.addAll(identity);
+            agree(commands);
         }
     }
 

@@ -40,7 +40,7 @@ public enum Flag {
             TEXT,
             "config-file",
             "",
-            "Path to a YAML or JSON configuration file. Other flags and environment variables are then ignored."),
+            "Path to a YAML or JSON configuration file. Other flags and environment variables are then ignored, with a warning."),
     VERSION(START, BOOL, "version", "false", "Print the version and exit."),
     PRINT_CONFIG(START, BOOL, "print-config", "false", "Print the effective configuration and exit."),
 
@@ -161,7 +161,7 @@ public enum Flag {
             CLUSTER_STATE,
             "initial-cluster-state",
             "new",
-            "'new' or 'existing'; ignored once data exists."),
+            "'new', 'existing' or 'auto'; ignored once data exists. With 'auto', a member without data joins a running cluster, or founds one if no initial member has data."),
     INITIAL_CLUSTER_TOKEN(
             CLUSTERING,
             TEXT,
@@ -504,7 +504,7 @@ public enum Flag {
             BOOL,
             "promote-when-ready",
             "false",
-            "Promote this learner automatically once it has caught up with the leader."),
+            "Promote this learner automatically once it has caught up with the leader. Defaults to true with --initial-cluster-state=auto."),
     SNAPSHOT_TRANSFER_MEGABYTES(
             METASTORE,
             UINT,

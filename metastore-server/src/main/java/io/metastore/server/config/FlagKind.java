@@ -27,7 +27,7 @@ public enum FlagKind {
     DURATION,
     /** Feature gates: {@code Name=true,...}. */
     GATES,
-    /** {@code new} or {@code existing}. */
+    /** {@code new}, {@code existing} or {@code auto}. */
     CLUSTER_STATE,
     /** {@code exit} or {@code proxy}. */
     FALLBACK;
@@ -58,7 +58,7 @@ public enum FlagKind {
                         ? Optional.empty()
                         : Optional.of(SYNTAX);
             case GATES -> FeatureGates.problemWith(text);
-            case CLUSTER_STATE -> oneOf(Set.of("new", "existing"), text);
+            case CLUSTER_STATE -> oneOf(Set.of("new", "existing", "auto"), text);
             case FALLBACK -> oneOf(Set.of("exit", "proxy"), text);
         };
     }

@@ -11,8 +11,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The initial members by name ({@code --initial-cluster}). A name may have several URLs. */
-public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token) {
+/**
+ * The initial members by name ({@code --initial-cluster}). A name may have several URLs.
+ *
+ * @param automatic whether {@code --initial-cluster-state} is {@code auto}
+ */
+public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token, boolean automatic) {
+    public InitialCluster(Map<String, List<URI>> peerUrlsByName, String token) {
+        this(peerUrlsByName, token, false);
+    }
 
     public InitialCluster {
         Map<String, List<URI>> copy = new LinkedHashMap<>();

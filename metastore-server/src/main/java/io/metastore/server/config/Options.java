@@ -73,10 +73,28 @@ public final class Options {
         if (!file.isEmpty()) {
             Path path = Path.of(file);
             Settings read = ConfigFile.read(path);
+            warnAboutOverridden(settings, environment, read, path);
             return new Options(read.values(), Set.of(), read.warnings(), Optional.of(path), false);
         }
         Set<Flag> byVariable = addEnvironment(settings, environment);
         return new Options(settings.values(), byVariable, settings.warnings(), Optional.empty(), false);
+    }
+
+    /** An operator who adds --force-new-cluster to a service's command line must learn that it has no effect. */
+    private static void warnAboutOverridden(
+            Settings commandLine, Map<String, String> environment, Settings read, Path file) {
+        for (Flag flag : Flag.values()) {
+            boolean byFlag = commandLine.isSet(flag);
+            String value = byFlag ? commandLine.valueOf(flag) : environment.getOrDefault(flag.environmentName(), "");
+            if (flag != Flag.CONFIG_FILE
+                    && !NO_SETTINGS.contains(flag.environmentName())
+                    && !value.isEmpty()
+                    && !value.equals(read.valueOf(flag))) {
+                // The value is not logged, because it can be a secret.
+                read.warn("%s is ignored because a configuration file is used: set it in %s"
+                        .formatted(byFlag ? "--" + flag.flagName() : flag.environmentName(), file));
+            }
+        }
     }
 
     /** Returns the flags that the environment set. */

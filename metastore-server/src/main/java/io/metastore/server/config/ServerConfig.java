@@ -306,9 +306,10 @@ public record ServerConfig(
         Duration election = Duration.ofMillis(typed.between(Flag.ELECTION_TIMEOUT, 1, Integer.MAX_VALUE));
         checkTimeouts(heartbeat, election, problems);
         String state = options.get(Flag.INITIAL_CLUSTER_STATE);
-        if (!Set.of("new", "existing").contains(state)) {
-            problems.add("--initial-cluster-state: expected new or existing, found " + state);
+        if (!Set.of("new", "existing", "auto").contains(state)) {
+            problems.add("--initial-cluster-state: expected new, existing or auto, found " + state);
         }
+        boolean automatic = state.equals("auto");
         if (!options.get(Flag.DISCOVERY_FALLBACK).equals("exit")) {
             problems.add("v2 proxy is deprecated, and --discovery-fallback can't be configured as \"%s\""
                     .formatted(options.get(Flag.DISCOVERY_FALLBACK)));
@@ -325,13 +326,13 @@ public record ServerConfig(
                         .map(Path::of),
                 advertiseClient,
                 advertisePeer,
-                cluster,
+                new InitialCluster(cluster.peerUrlsByName(), token, automatic),
                 discovery,
                 state.equals("existing"),
                 typed.bool(Flag.FORCE_NEW_CLUSTER),
                 typed.bool(Flag.STRICT_RECONFIG_CHECK),
                 (int) typed.between(Flag.MAX_LEARNERS, 0, 1024),
-                typed.bool(Flag.PROMOTE_WHEN_READY),
+                options.isSet(Flag.PROMOTE_WHEN_READY) ? typed.bool(Flag.PROMOTE_WHEN_READY) : automatic,
                 typed.between(Flag.SNAPSHOT_TRANSFER_MEGABYTES, 0, 1 << 20) << 20,
                 heartbeat,
                 election,

@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * member/lock        locked while a process uses the directory
  * member/identity    cluster ID, member ID and format version
+ * member/history     the identity of the history that the data belongs to
  * member/new         exists until the member serves for the first time
  * member/lost        exists if a member that started alone was found to have lost its data
  * member/snap        an empty file that makes etcd fail here, see {@link EtcdGuard}
@@ -296,6 +297,10 @@ public final class DataDirectory implements AutoCloseable {
      */
     public Path log() {
         return raft().resolve("log");
+    }
+
+    public Path history() {
+        return member.resolve("history");
     }
 
     Path identityFile() {

@@ -23,7 +23,7 @@ public record Identity(long clusterId, long memberId) {
     /** Since format 2, the Raft log identifies members by ID. */
     private static final int OLDEST_FORMAT = 2;
 
-    private record Stored(Identity identity, int format) {}
+    record Stored(Identity identity, int format) {}
 
     /**
      * Reads the identity of an initialized directory.
@@ -39,7 +39,10 @@ public record Identity(long clusterId, long memberId) {
     }
 
     private static Stored load(DataDirectory directory) throws StartException {
-        Path file = directory.identityFile();
+        return load(directory.identityFile());
+    }
+
+    static Stored load(Path file) throws StartException {
         try {
             Properties properties = new Properties();
             String text = Files.readString(file, UTF_8);

@@ -1,6 +1,11 @@
 package io.metastore.server.peer;
 
+import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The membership state that the peer handshake checks. Thread-safe. */
 public interface ClusterView {
@@ -8,6 +13,28 @@ public interface ClusterView {
     boolean wasRemoved(long member);
 
     MembersResponse members();
+
+    /**
+     * Responds to a server that has no member ID yet. Must not block.
+     *
+     * @param verified whether the caller has presented a trusted certificate
+     */
+    default CompletableFuture<MembersResponse> answer(MembersRequest request, boolean verified) {
+        return CompletableFuture.completedFuture(members());
+    }
+
+    /** This member's history; null below feature level 4. */
+    default @Nullable HistoryClaim history() {
+        return null;
+    }
+
+    /**
+     * Sees each handshake first, and returns whether this server is a member. A server that waits to become one learns
+     * of the running members this way.
+     */
+    default boolean acceptsPeers(List<URI> callerUrls, boolean callerHasData) {
+        return true;
+    }
 
     /**
      * Whether a member is known to have served, so that the cluster relies on its data. Sent to it in the handshake.

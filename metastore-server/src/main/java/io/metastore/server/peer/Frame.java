@@ -34,7 +34,7 @@ record Frame(byte type, long id, String method, byte[] body) {
     /** A bit in the ID of a HELLO: the dialer offers header checksums, or the listener accepts them. */
     static final long CHECKED_HEADERS = 1;
 
-    /** Requests the member list in place of a handshake. */
+    /** Requests the member list in place of a handshake. The body is a {@code MembersRequest}. */
     static final byte MEMBERS = 2;
 
     static final byte REQUEST = 3;

@@ -2,7 +2,9 @@ package io.metastore.server.peer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
+import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.PeerFailure;
 import io.metastore.server.transport.ServingFailures;
 import io.netty.buffer.ByteBuf;
@@ -21,6 +23,7 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
     private static final long MAX_SILENT_TICKS = Duration.ofSeconds(15).toMillis() / Liveness.TICK.toMillis();
 
     private final Channel channel;
+    private final boolean verified;
     private final PeerListener listener;
     private final PeerLoop loop;
     private final int maxMessageBytes;
@@ -36,8 +39,14 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
     private long offeredFeatures;
 
     FramedInbound(
-            Channel channel, PeerListener listener, PeerLoop loop, int maxMessageBytes, Future<?> handshakeTimeout) {
+            Channel channel,
+            boolean verified,
+            PeerListener listener,
+            PeerLoop loop,
+            int maxMessageBytes,
+            Future<?> handshakeTimeout) {
         this.channel = channel;
+        this.verified = verified;
         this.listener = listener;
         this.loop = loop;
         this.maxMessageBytes = maxMessageBytes;
@@ -81,10 +90,19 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
             offeredFeatures = frame.id();
             stream = listener.admit(PeerHeaders.read(frame.body()), this);
         } else if (stream == null && frame.type() == Frame.MEMBERS) {
-            answer(frame.id(), listener.members().toByteArray(), false);
+            listener.members(membersRequest(frame), verified)
+                    .thenAccept(members -> answer(frame.id(), members.toByteArray(), false));
             closed = true; // the dialer or the handshake timeout closes the connection
         } else {
             throw new ProtocolException("unexpected peer message of type " + frame.type());
+        }
+    }
+
+    private static MembersRequest membersRequest(Frame frame) throws ProtocolException {
+        try {
+            return MembersRequest.parseFrom(frame.body());
+        } catch (InvalidProtocolBufferException malformed) {
+            throw new ProtocolException("malformed request for the member list");
         }
     }
 

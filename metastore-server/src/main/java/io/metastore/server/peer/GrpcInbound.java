@@ -6,6 +6,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCalls;
+import io.metastore.api.peer.MembersRequest;
+import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.peer.PeerAnswer;
 import io.metastore.api.peer.PeerCall;
 import io.metastore.api.peer.PeerFailure;
@@ -33,11 +35,20 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
                     inbound.stream = listener.admit(PeerHeaders.read(headers), inbound);
                     return inbound;
                 })
-                .addMethod(PeerGrpc.getMembersMethod(), ServerCalls.asyncUnaryCall((request, response) -> {
-                    response.onNext(listener.members());
-                    response.onCompleted();
-                }))
+                .addMethod(PeerGrpc.getMembersMethod(), (call, headers) -> members(listener, call, headers))
                 .build();
+    }
+
+    private static ServerCall.Listener<MembersRequest> members(
+            PeerListener listener, ServerCall<MembersRequest, MembersResponse> call, Metadata headers) {
+        boolean verified = Boolean.TRUE.equals(call.getAttributes().get(PeerNegotiation.VERIFIED));
+        return ServerCalls.<MembersRequest, MembersResponse>asyncUnaryCall((request, response) -> {
+                    var unused = listener.members(request, verified).thenAccept(members -> {
+                        response.onNext(members);
+                        response.onCompleted();
+                    });
+                })
+                .startCall(call, headers);
     }
 
     static int crc32c(byte[] body) {

@@ -17,6 +17,7 @@ import java.net.Socket;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
@@ -98,11 +100,27 @@ public final class PeerDiscovery {
      */
     public static Map<URI, MembersResponse> askAllRunning(PeerDialer dialer, List<URI> urls)
             throws InterruptedException {
+        return concurrently(urls, url -> askIfRunning(dialer, url));
+    }
+
+    /** Sends a request to all peers at once. The responses include those without a member list. */
+    public static Map<URI, MembersResponse> askAll(
+            PeerDialer dialer,
+            Collection<URI> urls,
+            MembersRequest request,
+            Duration timeout,
+            Consumer<String> failures)
+            throws InterruptedException {
+        return concurrently(List.copyOf(urls), url -> query(dialer, url, request, timeout, failures));
+    }
+
+    private static Map<URI, MembersResponse> concurrently(
+            List<URI> urls, Function<URI, Optional<MembersResponse>> query) throws InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(
                 MAX_CONCURRENT_QUERIES, new DefaultThreadFactory("metastore-discovery", true));
         try {
             List<Future<Optional<MembersResponse>>> queries = urls.stream()
-                    .map(url -> threads.submit(() -> askIfRunning(dialer, url)))
+                    .map(url -> threads.submit(() -> query.apply(url)))
                     .toList();
             Map<URI, MembersResponse> responses = new LinkedHashMap<>();
             for (int i = 0; i < urls.size(); i++) {
@@ -145,24 +163,29 @@ public final class PeerDiscovery {
             Consumer<String> failures) {
         Optional<MembersResponse> last = Optional.empty();
         for (URI url : urls) {
-            try {
-                MembersResponse answer =
-                        fetch(dialer, url, timeout, "https".equals(url.getScheme()) ? TLS_ATTEMPTS : 1);
-                if (answer.getMembersCount() > 0) {
-                    last = Optional.of(answer);
-                    if (wanted.test(answer)) {
-                        return last;
-                    }
-                }
-            } catch (StatusRuntimeException | ExecutionException | TimeoutException | IOException failure) {
-                LOG.debug("cannot fetch the member list url={}", url, failure);
-                failures.accept(describe(url, failure));
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
+            Optional<MembersResponse> answer = query(
+                            dialer, url, MembersRequest.getDefaultInstance(), timeout, failures)
+                    .filter(response -> response.getMembersCount() > 0);
+            last = answer.isPresent() ? answer : last;
+            if (answer.filter(wanted).isPresent() || Thread.currentThread().isInterrupted()) {
                 break;
             }
         }
         return last;
+    }
+
+    private static Optional<MembersResponse> query(
+            PeerDialer dialer, URI url, MembersRequest request, Duration timeout, Consumer<String> failures) {
+        try {
+            return Optional.of(
+                    fetch(dialer, url, request, timeout, "https".equals(url.getScheme()) ? TLS_ATTEMPTS : 1));
+        } catch (StatusRuntimeException | ExecutionException | TimeoutException | IOException failure) {
+            LOG.debug("cannot fetch the member list url={}", url, failure);
+            failures.accept(describe(url, failure));
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return Optional.empty();
     }
 
     private static String describe(URI url, Exception failure) {
@@ -185,32 +208,33 @@ public final class PeerDiscovery {
         return url + ": " + reason + (connected ? hint : "");
     }
 
-    private static MembersResponse fetch(PeerDialer dialer, URI url, Duration timeout, int attempts)
+    private static MembersResponse fetch(
+            PeerDialer dialer, URI url, MembersRequest request, Duration timeout, int attempts)
             throws ExecutionException, InterruptedException, TimeoutException, IOException {
         try (PeerLoop loop = new PeerLoop("metastore-discovery-")) {
             Response response = new Response();
-            new FramedStream(loop, MAX_RESPONSE_BYTES, Frame.of(Frame.MEMBERS, 0, Frame.EMPTY), response)
+            new FramedStream(loop, MAX_RESPONSE_BYTES, Frame.of(Frame.MEMBERS, 0, request.toByteArray()), response)
                     .dial(dialer, url);
             return MembersResponse.parseFrom(response.body.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (ExecutionException failure) {
             if (Status.fromThrowable(failure).equals(FramedStream.NEEDS_GRPC)) {
-                return fetchByGrpc(dialer, url, timeout);
+                return fetchByGrpc(dialer, url, request, timeout);
             }
             Throwable cause = Status.fromThrowable(failure).getCause();
             if (attempts > 1 && !(cause instanceof ConnectException || cause instanceof UnknownHostException)) {
-                return fetch(dialer, url, timeout, attempts - 1);
+                return fetch(dialer, url, request, timeout, attempts - 1);
             }
             throw failure;
         }
     }
 
-    private static MembersResponse fetchByGrpc(PeerDialer dialer, URI url, Duration timeout) {
+    private static MembersResponse fetchByGrpc(PeerDialer dialer, URI url, MembersRequest request, Duration timeout) {
         ManagedChannel channel =
                 dialer.channelTo(url).maxInboundMessageSize(MAX_RESPONSE_BYTES).build();
         try {
             return PeerGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                    .members(MembersRequest.getDefaultInstance());
+                    .members(request);
         } finally {
             channel.shutdownNow();
         }

@@ -16,13 +16,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fromUrls the caller's advertised URLs
  * @param toHasServed whether the caller knows that the recipient has served before
+ * @param history the caller's; null below feature level 4
  */
-record PeerHeaders(long clusterId, long from, long to, List<URI> fromUrls, boolean toHasServed) {
+record PeerHeaders(
+        long clusterId,
+        long from,
+        long to,
+        List<URI> fromUrls,
+        boolean toHasServed,
+        @Nullable HistoryClaim history) {
     private static final Metadata.Key<String> CLUSTER = key("metastore-cluster-id");
     private static final Metadata.Key<String> FROM = key("metastore-from");
     private static final Metadata.Key<String> TO = key("metastore-to");
     private static final Metadata.Key<String> FROM_URLS = key("metastore-from-urls");
     private static final Metadata.Key<String> TO_HAS_SERVED = key("metastore-to-has-served");
+    private static final Metadata.Key<String> HISTORY = key("metastore-history");
     private static final int MAX_URLS = 16;
 
     private static Metadata.Key<String> key(String name) {
@@ -44,6 +52,9 @@ record PeerHeaders(long clusterId, long from, long to, List<URI> fromUrls, boole
         if (toHasServed) {
             metadata.put(TO_HAS_SERVED, "true");
         }
+        if (history != null) {
+            metadata.put(HISTORY, history.encode());
+        }
         return metadata;
     }
 
@@ -60,7 +71,7 @@ record PeerHeaders(long clusterId, long from, long to, List<URI> fromUrls, boole
     static @Nullable PeerHeaders read(byte[] bytes) {
         Metadata metadata = new Metadata();
         for (String line : new String(bytes, US_ASCII).split("\n", -1)) {
-            for (Metadata.Key<String> key : List.of(CLUSTER, FROM, TO, FROM_URLS, TO_HAS_SERVED)) {
+            for (Metadata.Key<String> key : List.of(CLUSTER, FROM, TO, FROM_URLS, TO_HAS_SERVED, HISTORY)) {
                 if (line.startsWith(key.name() + "=")) {
                     metadata.put(key, line.substring(key.name().length() + 1));
                 }
@@ -87,13 +98,15 @@ record PeerHeaders(long clusterId, long from, long to, List<URI> fromUrls, boole
                 }
                 parsed.add(uri);
             }
+            String history = metadata.get(HISTORY);
             return new PeerHeaders(
                     Long.parseUnsignedLong(cluster, 16),
                     Long.parseUnsignedLong(from, 16),
                     Long.parseUnsignedLong(to, 16),
                     parsed,
-                    metadata.containsKey(TO_HAS_SERVED));
-        } catch (NumberFormatException | URISyntaxException malformed) {
+                    metadata.containsKey(TO_HAS_SERVED),
+                    history == null ? null : HistoryClaim.decode(history));
+        } catch (IllegalArgumentException | URISyntaxException malformed) {
             return null;
         }
     }

@@ -47,6 +47,9 @@ final class PeerLink implements AutoCloseable {
 
         /** A peer reported that this member was removed. */
         void removed();
+
+        /** The peer refused this member because of its history. */
+        void hasOtherHistory(long member);
     }
 
     private final long member;
@@ -301,6 +304,9 @@ final class PeerLink implements AutoCloseable {
             if (status.getCode() == Status.Code.PERMISSION_DENIED
                     && PeerListener.REMOVED.equals(status.getDescription())) {
                 owner.removed();
+            } else if (status.getCode() == Status.Code.FAILED_PRECONDITION
+                    && String.valueOf(status.getDescription()).startsWith(HistoryGate.MISMATCH)) {
+                owner.hasOtherHistory(member);
             }
         }
     }

@@ -4,6 +4,7 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
+import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The peer port: accepts the connections of both peer protocols.
  *
- * <p>Rejects a stream before its first request if the cluster or member ID is wrong, or the caller is removed and no
+ * <p>Rejects a stream before its first request if the cluster ID, the member ID or the history is wrong, or the caller is removed and no
  * longer needed. A stream whose pending requests exceed a byte limit is closed; the peer reconnects.
  */
 final class PeerListener implements AutoCloseable {
@@ -70,6 +72,7 @@ final class PeerListener implements AutoCloseable {
     private final long maxUnansweredBytes;
     private final ClusterView cluster;
     private final Target target;
+    private final HistoryGate histories;
     private final Map<InboundStream.Wire, Caller> streams = new ConcurrentHashMap<>();
     /** All framed connections, which gRPC's shutdown does not close. */
     private final ChannelGroup framed = new DefaultChannelGroup("framed", ImmediateEventExecutor.INSTANCE, true);
@@ -82,11 +85,18 @@ final class PeerListener implements AutoCloseable {
     private final AtomicLong connections = new AtomicLong();
     private final List<Server> servers = new ArrayList<>();
 
-    PeerListener(long clusterId, long self, long maxUnansweredBytes, ClusterView cluster, Target target) {
+    PeerListener(
+            long clusterId,
+            long self,
+            long maxUnansweredBytes,
+            ClusterView cluster,
+            HistoryGate histories,
+            Target target) {
         this.clusterId = clusterId;
         this.self = self;
         this.maxUnansweredBytes = maxUnansweredBytes;
         this.cluster = cluster;
+        this.histories = histories;
         this.target = target;
     }
 
@@ -103,9 +113,9 @@ final class PeerListener implements AutoCloseable {
             for (Listener listener : listeners) {
                 ProtocolDetector.Offer offer =
                         new ProtocolDetector.Offer(listener.plain(), listener.tls() ? tls : null, null, rejected);
-                PeerNegotiation negotiation = new PeerNegotiation(offer, (channel, timeout) -> {
+                PeerNegotiation negotiation = new PeerNegotiation(offer, (channel, verified, timeout) -> {
                     framed.add(channel);
-                    return new FramedInbound(channel, this, loop, maxMessageBytes, timeout);
+                    return new FramedInbound(channel, verified, this, loop, maxMessageBytes, timeout);
                 });
                 servers.add(NettyServerBuilder.forAddress(
                                 listener.address(), InternalNettyServerCredentials.create(negotiation))
@@ -144,8 +154,8 @@ final class PeerListener implements AutoCloseable {
                 .toList();
     }
 
-    MembersResponse members() {
-        return cluster.members();
+    CompletableFuture<MembersResponse> members(MembersRequest request, boolean verified) {
+        return cluster.answer(request, verified);
     }
 
     /** Completes a handshake. Returns null, and closes the connection, if the caller is refused. */
@@ -160,6 +170,7 @@ final class PeerListener implements AutoCloseable {
         Caller caller = new Caller(
                 headers.from(), String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()));
         lastRefusals.remove(headers.from());
+        histories.connected(headers.from(), headers.history());
         streams.put(wire, caller);
         target.connected(headers);
         wire.accept();
@@ -169,6 +180,9 @@ final class PeerListener implements AutoCloseable {
     void closed(InboundStream.Wire wire) {
         Caller caller = streams.remove(wire);
         if (caller != null) {
+            if (!hasStreamOf(caller.member())) {
+                histories.disconnected(caller.member());
+            }
             target.disconnected(caller);
         }
     }
@@ -216,9 +230,17 @@ final class PeerListener implements AutoCloseable {
         if (headers == null) {
             return Status.INVALID_ARGUMENT.withDescription("missing or malformed peer headers");
         }
+        HistoryClaim theirs = headers.history();
+        if (!cluster.acceptsPeers(headers.fromUrls(), theirs == null || !theirs.isEmpty())) {
+            return Status.UNAVAILABLE.withDescription("the server has no data, and waits to found or join a cluster");
+        }
         if (headers.clusterId() != clusterId) {
             return Status.FAILED_PRECONDITION.withDescription(String.format(
                     Locale.ROOT, "%s: this is %x, not %x", CLUSTER_MISMATCH, clusterId, headers.clusterId()));
+        }
+        Status byHistory = refusalByHistory(headers.from(), theirs);
+        if (byHistory != null) {
+            return byHistory;
         }
         if (headers.to() != self) {
             return Status.FAILED_PRECONDITION.withDescription(
@@ -239,6 +261,39 @@ final class PeerListener implements AutoCloseable {
                     Locale.ROOT, "member %x does not know that it has served: its data may be gone", self));
         }
         return null;
+    }
+
+    /** Ignores the member ID that the caller expects: the successor of that member can respond as well. */
+    private @Nullable Status refusalByHistory(long caller, @Nullable HistoryClaim theirs) {
+        HistoryClaim own = cluster.history();
+        if (own == null || theirs == null) {
+            return null;
+        }
+        if (own.continues(theirs) && refused.contains(caller)) {
+            return Status.PERMISSION_DENIED.withDescription(REMOVED);
+        }
+        if (HistoryClaim.relation(own, theirs) != HistoryClaim.Relation.OTHER) {
+            return null;
+        }
+        histories.mismatched(caller);
+        return Status.FAILED_PRECONDITION.withDescription(String.format(
+                Locale.ROOT,
+                "%s: member %x has %s, and member %x has %s; keep one, and set aside the data of the members that have the other",
+                HistoryGate.MISMATCH,
+                self,
+                own,
+                caller,
+                theirs));
+    }
+
+    /** Closes the streams of the peers that turn out to have another history. Their next handshake is refused. */
+    void compareHistories() {
+        Set<Long> others = histories.compareAgain();
+        streams.forEach((wire, caller) -> {
+            if (others.contains(caller.member())) {
+                wire.close(Status.FAILED_PRECONDITION.withDescription(HistoryGate.MISMATCH));
+            }
+        });
     }
 
     boolean hasStreamOf(long member) {

@@ -3,6 +3,7 @@ package io.metastore.server.peer;
 import io.grpc.Attributes;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
+import io.metastore.server.tls.ServerTls;
 import io.metastore.server.transport.ProtocolDetector;
 import io.metastore.server.transport.ServingFailures;
 import io.netty.buffer.ByteBuf;
@@ -14,7 +15,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AsciiString;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 
 /**
  * Routes a peer connection to the framed protocol or to gRPC by its {@link Preface}. {@link ProtocolDetector} runs
@@ -24,19 +24,28 @@ import java.util.function.BiFunction;
 final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegotiator {
     private static final long HANDSHAKE_SECONDS = 10;
 
-    private final ProtocolDetector.Offer offer;
-    private final BiFunction<Channel, Future<?>, ChannelHandler> framed;
+    /** Whether the caller on a gRPC connection has presented a trusted certificate. */
+    static final Attributes.Key<Boolean> VERIFIED = Attributes.Key.create("metastore-verified-peer");
 
-    /** @param framed creates the handler of a connection, which cancels the given timeout after its handshake */
-    PeerNegotiation(ProtocolDetector.Offer offer, BiFunction<Channel, Future<?>, ChannelHandler> framed) {
+    /** Creates the handler of a framed connection, which cancels the timeout after its handshake. */
+    interface Framed {
+        ChannelHandler create(Channel channel, boolean verified, Future<?> timeout);
+    }
+
+    private final ProtocolDetector.Offer offer;
+    private final Framed framed;
+
+    PeerNegotiation(ProtocolDetector.Offer offer, Framed framed) {
         this.offer = offer;
         this.framed = framed;
     }
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+        ServerTls tls = offer.tls();
+        boolean verifies = tls != null && tls.verifiesClients();
         return new ProtocolDetector(offer, (context, session, commonName) -> context.pipeline()
-                .replace(context.name(), null, new Router(context.channel(), grpc)));
+                .replace(context.name(), null, new Router(context.channel(), grpc, verifies && session != null)));
     }
 
     @Override
@@ -50,10 +59,12 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
     private final class Router extends ChannelInboundHandlerAdapter {
         private final GrpcHttp2ConnectionHandler grpc;
         private final Future<?> timeout;
+        private final boolean verified;
         private int matched;
 
-        Router(Channel channel, GrpcHttp2ConnectionHandler grpc) {
+        Router(Channel channel, GrpcHttp2ConnectionHandler grpc, boolean verified) {
             this.grpc = grpc;
+            this.verified = verified;
             this.timeout = channel.eventLoop().schedule(() -> channel.close(), HANDSHAKE_SECONDS, TimeUnit.SECONDS);
             channel.closeFuture().addListener(closed -> timeout.cancel(false));
         }
@@ -73,7 +84,8 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
             } else if (input.isReadable()) {
                 timeout.cancel(false);
                 context.pipeline().replace(this, null, grpc);
-                grpc.handleProtocolNegotiationCompleted(Attributes.EMPTY, null);
+                grpc.handleProtocolNegotiationCompleted(
+                        Attributes.newBuilder().set(VERIFIED, verified).build(), null);
                 context.fireChannelRead(
                         Unpooled.wrappedBuffer(Unpooled.copiedBuffer(Preface.OFFER, 0, matched), input));
             } else {
@@ -87,7 +99,7 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
                 context.pipeline().removeLast();
             }
             context.writeAndFlush(Unpooled.copyInt(Preface.ACCEPT));
-            context.pipeline().replace(this, null, framed.apply(context.channel(), timeout));
+            context.pipeline().replace(this, null, framed.create(context.channel(), verified, timeout));
         }
 
         @Override

@@ -6,6 +6,7 @@ import io.metastore.server.tls.ServerTls;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -59,6 +60,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private final Settings settings;
     private final ClusterView cluster;
     private final PeerLoop loop;
+    private final HistoryGate histories;
     private final PeerListener listener;
     private final PeerAddresses addresses = new PeerAddresses();
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
@@ -67,6 +69,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private final LinkOwner owner = new LinkOwner();
     private volatile @Nullable Service raft;
     private final AtomicBoolean ticking = new AtomicBoolean();
+    private volatile boolean historyChanged;
     private volatile boolean removed;
     private volatile boolean closed;
     private volatile Set<URI> blocked = Set.of();
@@ -75,11 +78,14 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         this.settings = settings;
         this.cluster = cluster;
         this.loop = new PeerLoop(settings.threadPrefix());
+        this.histories = new HistoryGate(cluster::history);
+        handlers.put(HistoryGate.ANNOUNCE, this::announced);
         this.listener = new PeerListener(
                 settings.clusterId(),
                 settings.memberId(),
                 2 * PendingCalls.MAX_BYTES + settings.maxMessageBytes(),
                 cluster,
+                histories,
                 new Inbound());
     }
 
@@ -179,6 +185,11 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         return link != null && link.isUp() && !listener.hasStreamOf(member);
     }
 
+    /** Whether there is a connection to or from a peer. */
+    public boolean isConnected(long member) {
+        return connectedFor(member) != null || listener.hasStreamOf(member);
+    }
+
     /** Traffic counters per peer. */
     public Map<Long, PeerTraffic> traffic() {
         return traffic;
@@ -229,6 +240,38 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         if (service != null && link != null && link.isRefused() && !listener.hasStreamOf(member)) {
             service.memberDown(member);
         }
+    }
+
+    // History
+
+    /** Call after {@link ClusterView#history} has changed. */
+    public void historyChanged() {
+        historyChanged = true;
+        loop.execute(() -> {
+            listener.compareHistories();
+            links.keySet().forEach(this::announce);
+        });
+    }
+
+    /** The running peers that have another history. */
+    public Set<Long> peersWithOtherHistory() {
+        return histories.others();
+    }
+
+    /** Runs on the event loop, so that the latest claim arrives last. A link that is down announces once it is up. */
+    private void announce(long member) {
+        if (historyChanged && connectedFor(member) != null) {
+            HistoryClaim claim = cluster.history();
+            byte[] body = (claim == null ? "" : claim.encode()).getBytes(StandardCharsets.US_ASCII);
+            var unused = call(member, HistoryGate.ANNOUNCE, body, settings.electionTimeout());
+        }
+    }
+
+    private void announced(long from, byte[] body, Reply reply) {
+        histories.announced(
+                from, body.length == 0 ? null : HistoryClaim.decode(new String(body, StandardCharsets.US_ASCII)));
+        reply.answered(Frame.EMPTY);
+        listener.compareHistories();
     }
 
     // Calls
@@ -351,6 +394,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             Service service = raft;
             if (service == null) {
                 reply.failed(new PeerException(PeerException.Kind.UNKNOWN, "Raft has not started"));
+            } else if (!histories.allows(from.member(), method)) {
+                reply.failed(new PeerException(PeerException.Kind.UNKNOWN, "the caller lacks this member's history"));
             } else {
                 service.handle(from.connection(), method, body, reply);
             }
@@ -385,7 +430,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
                     settings.memberId(),
                     member,
                     settings.advertised(),
-                    cluster.hasServed(member));
+                    cluster.hasServed(member),
+                    cluster.history());
         }
 
         @Override
@@ -406,6 +452,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
 
         @Override
         public void changed(long member) {
+            announce(member);
             Service service = raft;
             if (service != null && connectedFor(member) != null) {
                 service.memberUp(member);
@@ -416,6 +463,11 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         @Override
         public String nameOf(long member) {
             return cluster.nameOf(member);
+        }
+
+        @Override
+        public void hasOtherHistory(long member) {
+            histories.mismatched(member);
         }
 
         @Override

@@ -139,6 +139,11 @@ public final class ServerTls {
         return handler;
     }
 
+    /** Whether every client must present a trusted certificate. */
+    public boolean verifiesClients() {
+        return config.requiresClientCertificate();
+    }
+
     /**
      * Checks the client certificate's revocation status and names after the handshake. This also
      * covers resumed sessions, whose handshake verifies no certificate.

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.log.Capacity;
+import io.metastore.api.log.History;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.server.cluster.LevelSimulation.Node;
 import io.metastore.server.data.StartException;
 import io.metastore.storage.state.Command;
@@ -60,6 +62,38 @@ class LevelKeeperTest {
             assertThat(cluster.node(2).limits().isUpgrading()).isEqualTo(older == 1);
             assertThat(cluster.node(2).start(older)).isTrue();
         }
+    }
+
+    @Test
+    void historyGetsOneIdentityAtLevel4ThatOutlastsAPartialRollback() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(CURRENT, CURRENT, 2)) {
+            cluster.settle();
+            cluster.append(identity(1, 1));
+            assertThat(cluster.node(0).levels().history()).isEmpty();
+
+            cluster.node(2).start(CURRENT);
+            cluster.settle();
+            cluster.append(identity(2, 1));
+            cluster.append(identity(3, 1));
+            cluster.node(0).hold(2);
+            cluster.settle();
+            assertThat(cluster.node(2).start(2)).isTrue();
+            cluster.settle();
+            cluster.node(2).start(CURRENT);
+            cluster.settle();
+            assertThat(cluster.nodes)
+                    .allMatch(node -> node.levels().history().orElseThrow().getId() == 2);
+
+            cluster.append(identity(4, 2));
+            assertThat(cluster.nodes)
+                    .allMatch(node -> node.levels().history().orElseThrow().getId() == 4);
+        }
+    }
+
+    private static Command identity(long id, long generation) {
+        return new Command.MergeLevels(LevelRecord.newBuilder()
+                .setHistory(History.newBuilder().setId(id).setGeneration(generation))
+                .build());
     }
 
     @Test

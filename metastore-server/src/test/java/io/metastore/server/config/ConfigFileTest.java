@@ -27,6 +27,21 @@ class ConfigFileTest {
     }
 
     @Test
+    void flagsAndVariablesThatTheFileOverridesAreNamedInWarnings() throws Exception {
+        Path file = Files.writeString(directory.resolve("etcd.yaml"), "name: n1\n");
+        Options options = Options.of(
+                Arguments.parse(List.of("--config-file=" + file, "--force-new-cluster", "--name=n1")),
+                Map.of("ETCD_INITIAL_CLUSTER_STATE", "existing"));
+
+        assertThat(ServerConfig.from(options).forceNewCluster()).isFalse();
+        assertThat(options.warnings())
+                .containsExactlyInAnyOrder(
+                        "--force-new-cluster is ignored because a configuration file is used: set it in " + file,
+                        "ETCD_INITIAL_CLUSTER_STATE is ignored because a configuration file is used: set it in "
+                                + file);
+    }
+
+    @Test
     void keysAreTheNamesOfFlags() throws Exception {
         ServerConfig config = ServerConfig.from(read("""
                 name: n1

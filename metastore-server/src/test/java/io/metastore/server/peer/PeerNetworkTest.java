@@ -358,7 +358,8 @@ class PeerNetworkTest {
         CompletableFuture<PeerAnswer> response = new CompletableFuture<>();
         PeerGrpc.newStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
-                        new PeerHeaders(1, 12, 11, List.of(URI.create("http://127.0.0.1:1")), false).toMetadata()))
+                        new PeerHeaders(1, 12, 11, List.of(URI.create("http://127.0.0.1:1")), false, null)
+                                .toMetadata()))
                 .connect(new StreamObserver<>() {
                     @Override
                     public void onNext(PeerAnswer got) {

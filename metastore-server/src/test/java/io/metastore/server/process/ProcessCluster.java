@@ -57,6 +57,15 @@ public final class ProcessCluster implements AutoCloseable {
         return learner;
     }
 
+    /** Prepares one more process, which {@code --initial-cluster} does not list. It counts as a learner here. */
+    public ProcessMember newReplica(Consumer<ProcessMember> prepare) {
+        String name = "m" + (processes().count() + 1);
+        ProcessMember replica = new ProcessMember(program, directory.resolve(name)).named(name);
+        prepare.accept(replica);
+        learners.add(replica.inCluster(listOf(members.stream()), "auto"));
+        return replica;
+    }
+
     /** Returns the learners, which {@link #members} does not include. */
     public List<ProcessMember> learners() {
         return List.copyOf(learners);
@@ -67,8 +76,11 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     private String initialCluster() {
-        return processes()
-                .map(member -> member.memberName() + "=" + member.peerUrl())
+        return listOf(processes());
+    }
+
+    private static String listOf(Stream<ProcessMember> members) {
+        return members.map(member -> member.memberName() + "=" + member.peerUrl())
                 .collect(Collectors.joining(","));
     }
 

@@ -103,6 +103,12 @@ public final class ProcessMember implements AutoCloseable {
         return this;
     }
 
+    /** Sets {@code --initial-cluster-state} from the next start. */
+    public ProcessMember inState(String state) {
+        this.clusterState = state;
+        return this;
+    }
+
     /** Serves clients over TLS, with the certificates in the program's flags. */
     public ProcessMember secured() {
         scheme = "https";

@@ -14,6 +14,9 @@ public final class FeatureLevel {
     /** A follower binds each forwarded proposal to a term. */
     public static final int TERM_BOUND_PROPOSALS = 4;
 
+    /** Each history has a random identity, which members compare when they connect. */
+    public static final int HISTORY_IDENTITY = 4;
+
     private FeatureLevel() {}
 
     /** The highest level that this release supports. */

@@ -2,6 +2,7 @@ package io.metastore.storage.cluster;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.log.Capacity;
+import io.metastore.api.log.History;
 import io.metastore.api.log.LevelHold;
 import io.metastore.api.log.LevelRecord;
 import io.metastore.api.log.MemberProfile;
@@ -13,6 +14,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The members' profiles, and the {@link FeatureLevel} and capacity that follow from them. Immutable. */
 public final class Levels {
@@ -25,6 +27,7 @@ public final class Levels {
     private final List<Member> members;
     private final Map<Long, MemberProfile> profiles = new TreeMap<>();
     private final LevelHold hold;
+    private final @Nullable History history;
     private final int level;
     private final Capacity capacity;
 
@@ -36,6 +39,7 @@ public final class Levels {
         }
         profiles.keySet().retainAll(members.stream().map(Member::id).toList());
         hold = record.getHold();
+        history = record.hasHistory() ? record.getHistory() : null;
         level = capped(activeMembers().stream()
                 .mapToInt(member -> profile(member.id())
                         .map(MemberProfile::getAcceptedLevel)
@@ -94,21 +98,38 @@ public final class Levels {
         return hold.getLevel() > 0;
     }
 
-    public LevelRecord toRecord() {
-        return LevelRecord.newBuilder()
-                .addAllProfiles(profiles.values())
-                .setHold(hold)
-                .build();
+    /** The identity of the cluster's history; empty until one is committed. */
+    public Optional<History> history() {
+        return Optional.ofNullable(history);
     }
 
-    /** The result depends neither on the order of merges nor on repetitions. */
+    public LevelRecord toRecord() {
+        LevelRecord.Builder record =
+                LevelRecord.newBuilder().addAllProfiles(profiles.values()).setHold(hold);
+        history().ifPresent(record::setHistory);
+        return record.build();
+    }
+
+    /**
+     * The result depends neither on the order of merges nor on repetitions, except that the first identity of a
+     * generation wins.
+     */
     public Levels merge(LevelRecord other) {
-        return new Levels(
-                members,
-                other.toBuilder()
-                        .addAllProfiles(profiles.values())
-                        .setHold(BinaryOperator.maxBy(HOLD_ORDER).apply(hold, other.getHold()))
-                        .build());
+        LevelRecord.Builder merged = other.toBuilder()
+                .addAllProfiles(profiles.values())
+                .setHold(BinaryOperator.maxBy(HOLD_ORDER).apply(hold, other.getHold()));
+        if (!adoptsHistoryOf(other)) {
+            history().ifPresentOrElse(merged::setHistory, merged::clearHistory);
+        }
+        return new Levels(members, merged.build());
+    }
+
+    /** An older release would miss a new identity, and could accept a different one after its upgrade. */
+    private boolean adoptsHistoryOf(LevelRecord other) {
+        boolean isNew = other.getProfilesCount() == 0;
+        return other.hasHistory()
+                && (!isNew || level >= FeatureLevel.HISTORY_IDENTITY)
+                && (history == null || other.getHistory().getGeneration() > history.getGeneration());
     }
 
     /**

@@ -198,9 +198,13 @@ final class FaultRound {
 
     /** Returns the history of all changes. */
     EventLog check(ClusterLoad load) {
+        return check(load, plan.members() + LEARNERS);
+    }
+
+    EventLog check(ClusterLoad load, int clusterSize) {
         SharedTimeout recoveryTimeout = new SharedTimeout(plan.recoveryTimeout());
-        Convergence convergence = new Convergence(
-                serving.stream().map(load::channel).toList(), plan.members() + LEARNERS, recoveryTimeout);
+        Convergence convergence =
+                new Convergence(serving.stream().map(load::channel).toList(), clusterSize, recoveryTimeout);
         convergence.awaitLeaseExpiry();
         long revision = convergence.awaitHashes();
         convergence.awaitMemberLists();
@@ -276,7 +280,7 @@ final class FaultRound {
         }
     }
 
-    private static List<Violation> differences(String member, ManagedChannel channel, EventLog log) {
+    static List<Violation> differences(String member, ManagedChannel channel, EventLog log) {
         try {
             return new StateComparison(member, channel, log).compare(Workload.leases());
         } catch (StatusRuntimeException noResponse) {

@@ -1,0 +1,55 @@
+package io.metastore.server.bootstrap;
+
+import io.metastore.server.admission.Admission;
+import io.metastore.server.config.Listener;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.grpc.GrpcServer;
+import io.metastore.server.grpc.Services;
+import io.metastore.server.http.WaitingEndpoint;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryBudget;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the metrics listeners while a server waits to become a member, so that its liveness probe passes. */
+final class WaitingProbes implements AutoCloseable {
+    private @Nullable GrpcServer server;
+
+    void start(ServerConfig config, ClientListeners listeners, String threadPrefix) throws IOException {
+        List<Listener> metrics = listeners.metrics().listeners();
+        if (metrics.isEmpty()) {
+            return;
+        }
+        GrpcServer.Settings settings = new GrpcServer.Settings(
+                threadPrefix,
+                metrics,
+                1,
+                config.bounds().connectionsPerAddress(),
+                "",
+                1,
+                UnpooledByteBufAllocator.DEFAULT,
+                Services.transportLimitBytes(config),
+                new Admission(new MemoryAccount(MemoryBudget.of(config).clientBytes()), Services.sizeLimit(config)),
+                config.maxConcurrentStreams(),
+                config.keepAlive(),
+                config.reusePort());
+        WaitingEndpoint http = new WaitingEndpoint();
+        listeners.metrics().close();
+        server = GrpcServer.start(
+                settings.ofMetrics(metrics),
+                List.of(),
+                new GrpcServer.Front(listeners.tls(), null, http, http),
+                () -> false);
+    }
+
+    /** Releases the ports for the member's own listeners. Idempotent. */
+    @Override
+    public void close() {
+        if (server != null) {
+            server.close();
+            server = null;
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.metastore.server.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.StartException;
+import io.metastore.server.peer.HistoryClaim;
+import io.metastore.storage.internal.AtomicFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores a member's {@link HistoryClaim}, as one line that ends with its CRC32C. The state is not enough: a crash can lose
+ * it, and the log is replayed only after the member has accepted a leader.
+ */
+record HistoryFile(Path file) {
+    /** Null if there is no file. */
+    @Nullable
+    HistoryClaim read() throws StartException {
+        if (!Files.exists(file)) {
+            return null;
+        }
+        try {
+            String text = Files.readString(file, US_ASCII);
+            HistoryClaim claim = HistoryClaim.decode(text.substring(0, Math.max(0, text.indexOf(' '))));
+            if (!text.equals(lineOf(claim))) {
+                throw new IOException("checksum mismatch");
+            }
+            return claim;
+        } catch (IOException | IllegalArgumentException corrupt) {
+            throw new StartException(
+                    "history file %s is damaged: %s; copy it from a member of the same cluster, or replace this member"
+                            .formatted(file, corrupt.getMessage()),
+                    corrupt);
+        }
+    }
+
+    /** Durably replaces the file, or deletes it for null. */
+    void write(@Nullable HistoryClaim claim) throws IOException {
+        if (claim == null) {
+            if (Files.deleteIfExists(file)) {
+                DataDirectory.force(file.resolveSibling("."));
+            }
+            return;
+        }
+        try (AtomicFile out = new AtomicFile(file)) {
+            out.writeAll(lineOf(claim).getBytes(US_ASCII));
+            out.commit();
+        }
+    }
+
+    private static String lineOf(HistoryClaim claim) {
+        CRC32C crc = new CRC32C();
+        crc.update(claim.encode().getBytes(US_ASCII));
+        return claim.encode() + " " + Long.toHexString(crc.getValue()) + "\n";
+    }
+}

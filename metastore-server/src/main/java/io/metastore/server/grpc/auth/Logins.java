@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class Logins {
     private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
     /**
-     * A login is retried if users or roles changed meanwhile. After this many attempts the client
+     * A login is retried if its user's password changed meanwhile. After this many attempts the client
      * must retry.
      */
     private static final int MAX_LOGIN_ATTEMPTS = 10;
@@ -85,16 +85,28 @@ final class Logins {
                         name.substring(0, Math.min(name.length(), MAX_LOGGED_NAME_LENGTH)));
                 return CompletableFuture.failedFuture(EtcdError.AUTH_FAILED.exception());
             }
-            return issue(name, auth).thenCompose(response -> {
-                if (parts.access().state().revision() == auth.revision()) {
+            // A JWT is valid only at its auth revision, which may have advanced during the check.
+            AuthState latest = parts.access().state();
+            AuthState issuing = hasSamePassword(name, auth, latest) ? latest : auth;
+            return issue(name, issuing).thenCompose(response -> {
+                if (hasSamePassword(name, auth, parts.access().state())) {
                     return CompletableFuture.completedFuture(response);
                 }
-                // The password may have been changed while it was compared with the old hash.
+                // The password was changed while it was compared with the old hash.
                 return attempts > 1
                         ? logIn(from, name, password, call, attempts - 1)
                         : CompletableFuture.failedFuture(EtcdError.AUTH_OLD_REVISION.exception());
             });
         });
+    }
+
+    /** Changes to roles and to other users do not affect a login. */
+    private static boolean hasSamePassword(String name, AuthState checked, AuthState now) {
+        return now.enabled()
+                && now.user(name)
+                        .filter(user -> !user.getOptions().getNoPassword())
+                        .map(User::getPassword)
+                        .equals(checked.user(name).map(User::getPassword));
     }
 
     private CompletableFuture<Boolean> checkPassword(

@@ -19,6 +19,7 @@ public final class DirectoryLock implements AutoCloseable {
 
     private final Path file;
     private @Nullable FileChannel channel;
+    private @Nullable FileChannel guard;
 
     private DirectoryLock(Path file) {
         this.file = file;
@@ -40,12 +41,29 @@ public final class DirectoryLock implements AutoCloseable {
         }
         boolean locked = false;
         try {
-            locked = lock.lockFile();
+            locked = lock.excludeOtherClassLoaders(dir) && lock.lockFile();
             return locked ? lock : null;
         } finally {
             if (!locked) {
                 lock.close();
             }
+        }
+    }
+
+    /**
+     * Another class loader has its own {@link #HELD}, but the JVM refuses overlapping locks across loaders. A shared lock on the
+     * directory therefore keeps that loader from opening the file. Other processes ignore it.
+     */
+    private boolean excludeOtherClassLoaders(Path dir) {
+        try {
+            FileChannel opened = FileChannel.open(dir, StandardOpenOption.READ);
+            guard = opened;
+            var unused = opened.tryLock(0, Long.MAX_VALUE, true);
+            return true;
+        } catch (OverlappingFileLockException held) {
+            return false;
+        } catch (IOException unsupported) {
+            return true; // as on Windows, where closing a channel releases only its own locks
         }
     }
 
@@ -61,7 +79,8 @@ public final class DirectoryLock implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try {
+        FileChannel closedLast = guard;
+        try (closedLast) {
             if (channel != null) {
                 channel.close();
             }

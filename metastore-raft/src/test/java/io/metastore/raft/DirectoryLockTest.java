@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.lang.ProcessBuilder.Redirect;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +29,15 @@ class DirectoryLockTest {
         DirectoryLock held = DirectoryLock.acquire(dir);
         for (Path same : new Path[] {dir, link}) {
             assertThatThrownBy(() -> DirectoryLock.acquire(same)).isInstanceOf(RaftStartException.class);
+        }
+        URL[] classes = {
+            DirectoryLock.class.getProtectionDomain().getCodeSource().getLocation()
+        };
+        try (URLClassLoader other = new URLClassLoader(classes, ClassLoader.getPlatformClassLoader())) {
+            assertThat(other.loadClass(DirectoryLock.class.getName())
+                            .getMethod("tryAcquire", Path.class)
+                            .invoke(null, dir))
+                    .isNull();
         }
 
         assertThat(anotherProcess(dir)).isEqualTo(REFUSED);

@@ -13,11 +13,12 @@ import org.slf4j.helpers.MessageFormatter;
 
 /**
  * A structured log event as in etcd: a constant message plus fields. {@code "lease revoked id={}
- * keys={}"} is the message {@code lease revoked} with the fields {@code id} and {@code keys}.
+ * keys={}"} is the message {@code lease revoked} with the fields {@code id} and {@code keys}. A name with spaces is
+ * written in double quotes.
  */
 record LogLine(String level, String caller, String message, List<Field> fields) {
-    private static final Pattern FIELDS = Pattern.compile("(?: [A-Za-z][A-Za-z0-9_-]*=\\{\\})+$");
-    private static final Pattern FIELD = Pattern.compile(" ([A-Za-z][A-Za-z0-9_-]*)=\\{\\}");
+    private static final Pattern FIELD = Pattern.compile(" ([A-Za-z][A-Za-z0-9_-]*|\"[^\"]+\")=\\{\\}");
+    private static final Pattern FIELDS = Pattern.compile("(?:" + FIELD + ")+$");
     private static final String PLACEHOLDER = "{}";
 
     /** A value with its name. */
@@ -34,7 +35,7 @@ record LogLine(String level, String caller, String message, List<Field> fields) 
                 MessageFormatter.basicArrayFormat(head, Arrays.copyOf(arguments, Math.min(used, arguments.length)));
         Matcher field = FIELD.matcher(pattern.substring(head.length()));
         while (field.find() && used < arguments.length) {
-            fields.add(new Field(field.group(1), arguments[used++]));
+            fields.add(new Field(field.group(1).replace("\"", ""), arguments[used++]));
         }
         if (event.getKeyValuePairs() != null) {
             for (KeyValuePair pair : event.getKeyValuePairs()) {

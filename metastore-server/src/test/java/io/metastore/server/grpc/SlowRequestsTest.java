@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.KVGrpc;
@@ -14,6 +15,7 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.logging.TestLogging;
 import io.metastore.server.metrics.Scrape;
 import io.metastore.server.metrics.slowlog.SlowApplies;
 import io.metastore.server.metrics.slowlog.SlowCalls;
@@ -66,7 +68,7 @@ class SlowRequestsTest {
         assertThat(logged(applies)).isEmpty();
         List<Map<String, String>> logged = logged(calls);
         assertThat(logged).allSatisfy(line -> assertThat(line)
-                .containsEntry("message", "request stats")
+                .containsEntry("msg", "request stats")
                 .containsKeys(
                         "start time",
                         "time spent",
@@ -101,7 +103,7 @@ class SlowRequestsTest {
         List<Map<String, String>> logged = logged(applies);
         assertThat(logged)
                 .allSatisfy(line -> assertThat(line)
-                        .containsEntry("message", "apply request took too long")
+                        .containsEntry("msg", "apply request took too long")
                         .containsEntry("expected-duration", "0.000µs")
                         .containsKeys("took", "prefix", "request", "response"))
                 .anySatisfy(line -> assertThat(line.get("request")).isEqualTo("Put:<key: \"key\" value_size:6>"))
@@ -147,8 +149,13 @@ class SlowRequestsTest {
         return List.copyOf(appender.list).stream()
                 .map(event -> {
                     Map<String, String> line = new HashMap<>();
-                    line.put("message", event.getFormattedMessage());
-                    event.getKeyValuePairs().forEach(pair -> line.put(pair.key, String.valueOf(pair.value)));
+                    JsonParser.parseString(TestLogging.json(event))
+                            .getAsJsonObject()
+                            .asMap()
+                            .forEach((name, value) -> line.put(name, value.getAsString()));
+                    assertThat(event.getFormattedMessage())
+                            .as("a log pattern without structured fields shows the request too")
+                            .contains(line.getOrDefault("request content", line.get("request")));
                     return line;
                 })
                 .toList();

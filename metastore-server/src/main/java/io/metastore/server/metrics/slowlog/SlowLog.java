@@ -6,7 +6,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
-import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Limits slow-request warnings to a few per second, so that logging does not slow the member
@@ -41,15 +40,12 @@ final class SlowLog {
         if (count > 0) {
             fields.put("not-told-before", count);
         }
-        try {
-            LoggingEventBuilder line = logger.atWarn();
-            for (Map.Entry<String, Object> field : fields.entrySet()) {
-                line = line.addKeyValue(field.getKey(), field.getValue());
-            }
-            line.log(message);
-        } catch (NoSuchMethodError hostHasSlf4j1) {
-            logger.warn("{} {}", message, fields);
+        // The fields are part of the text, because most log patterns omit SLF4J's key-value pairs.
+        StringBuilder format = new StringBuilder(message);
+        for (String name : fields.keySet()) {
+            format.append(name.contains(" ") ? " \"" + name + "\"" : " " + name).append("={}");
         }
+        logger.warn(format.toString(), fields.values().toArray());
     }
 
     /**

@@ -40,7 +40,10 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  *
  * <p>The extension removes its threads, ports and files after the tests. Test classes can run in parallel. Concurrent
  * methods that share a wiped member take turns.
+ *
+ * @deprecated Use {@code io.metastore.embedded.testing.MetaStoreTest} or {@code TestCluster} in the metastore-embedded artifact.
  */
+@Deprecated
 public final class MetaStoreExtension
         implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {
     private static final Set<Class<?>> PARAMETERS =

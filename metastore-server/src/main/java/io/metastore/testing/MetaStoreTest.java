@@ -21,9 +21,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>{@link MetaStoreExtension} lists the parameters that a test can take, and has more options.
  *
- * <p>Use this annotation for tests of raw gRPC stubs. Otherwise prefer {@code io.metastore.embedded.testing.MetaStoreTest} in
- * the metastore-embedded artifact, which adds clusters, faults, TLS and a typed client.
+ * @deprecated Use {@code io.metastore.embedded.testing.MetaStoreTest} in the metastore-embedded artifact, which adds clusters,
+ *     faults, TLS and a typed client. For raw gRPC stubs, open a channel to the endpoint that it provides.
  */
+@Deprecated
 @Documented
 @Inherited
 @Target(ElementType.TYPE)

@@ -1,5 +1,5 @@
 /**
- * A single member for JUnit 5 tests that use raw gRPC stubs. Other tests should use {@code io.metastore.embedded.testing} in the
+ * Deprecated support for JUnit 5 tests with a single member. Use {@code io.metastore.embedded.testing} in the
  * metastore-embedded artifact.
  */
 @NullMarked

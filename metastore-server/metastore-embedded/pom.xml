@@ -92,6 +92,15 @@
                     <exclude>META-INF/services/reactor.*</exclude>
                   </excludes>
                 </filter>
+                <!-- These refer to the application's libraries. The transformers below add them without relocation. -->
+                <filter>
+                  <artifact>io.metastore:metastore-embedded</artifact>
+                  <excludes>
+                    <exclude>io/metastore/embedded/internal/logging/JulLogger.class</exclude>
+                    <exclude>io/metastore/embedded/internal/logging/Loggers.class</exclude>
+                    <exclude>io/metastore/embedded/metrics/MicrometerMetrics.class</exclude>
+                  </excludes>
+                </filter>
                 <!-- This module has its own ProtobufMsgFactory. -->
                 <filter>
                   <artifact>com.alipay.sofa:jraft-core</artifact>
@@ -101,6 +110,13 @@
                     <exclude>gen.sh</exclude>
                     <exclude>META-INF/services/*.RaftRpcFactory</exclude>
                     <exclude>META-INF/services/*.JRaftSignalHandler</exclude>
+                  </excludes>
+                </filter>
+                <!-- And its own SharedResourceHolder. -->
+                <filter>
+                  <artifact>io.grpc:grpc-core</artifact>
+                  <excludes>
+                    <exclude>**/SharedResourceHolder*</exclude>
                   </excludes>
                 </filter>
                 <filter>
@@ -127,6 +143,15 @@
                 </filter>
               </filters>
               <relocations>
+                <!-- All logs pass through io.metastore.embedded.internal.logging. -->
+                <relocation>
+                  <pattern>java.util.logging.Logger</pattern>
+                  <shadedPattern>io.metastore.embedded.internal.logging.JulLogger</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.slf4j.LoggerFactory</pattern>
+                  <shadedPattern>io.metastore.embedded.internal.logging.Loggers</shadedPattern>
+                </relocation>
                 <relocation>
                   <pattern>at.favre.</pattern>
                   <shadedPattern>io.metastore.shaded.at.favre.</shadedPattern>
@@ -235,6 +260,18 @@
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
                   <resource>META-INF/NOTICE.txt</resource>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>io/metastore/embedded/internal/logging/JulLogger.class</resource>
+                  <file>${project.build.outputDirectory}/io/metastore/embedded/internal/logging/JulLogger.class</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>io/metastore/embedded/internal/logging/Loggers.class</resource>
+                  <file>${project.build.outputDirectory}/io/metastore/embedded/internal/logging/Loggers.class</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>io/metastore/embedded/metrics/MicrometerMetrics.class</resource>
+                  <file>${project.build.outputDirectory}/io/metastore/embedded/metrics/MicrometerMetrics.class</file>
                 </transformer>
               </transformers>
             </configuration>

@@ -16,6 +16,7 @@
     <module>hosts/protobuf-3</module>
     <module>hosts/jraft</module>
     <module>hosts/module-path</module>
+    <module>hosts/tomcat</module>
   </modules>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

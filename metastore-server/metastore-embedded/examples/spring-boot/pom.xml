@@ -22,6 +22,10 @@
       <artifactId>spring-boot-starter-webflux</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-actuator</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.metastore</groupId>
       <artifactId>metastore-embedded</artifactId>
       <version>${metastore.version}</version>

@@ -3,6 +3,7 @@ package io.metastore.server;
 import io.grpc.Channel;
 import io.metastore.server.bootstrap.StoreAdmin;
 import io.metastore.server.replication.Replica;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.net.URI;
 import java.util.Set;
 
@@ -43,6 +44,11 @@ public final class MemberControl {
 
     public StoreAdmin admin() {
         return server.running().admin();
+    }
+
+    /** See {@link MetaStoreServer.Builder#meterRegistry}. Call it before the start. */
+    public void setMeterRegistry(MeterRegistry registry) {
+        server.setMeterRegistry(registry);
     }
 
     /** Replaces the peer URLs that the member cannot connect to. */

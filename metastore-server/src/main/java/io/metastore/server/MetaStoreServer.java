@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * One cluster member, run as a process or embedded in another program. Thread-safe.
  *
  * <p>Applications should start with {@code io.metastore.embedded.MetaStore} in the metastore-embedded artifact, which has a
- * typed client and relocated dependencies. Use this class for raw gRPC stubs or a Micrometer registry.
+ * typed client and relocated dependencies. Use this class for raw gRPC stubs.
  *
  * <p>A server starts once. It runs until it is closed, is removed from its cluster, or has a fatal error such as corrupt data
  * or a failed disk write. After a fatal error it rejects all calls at once, gives up leadership, closes itself, fails
@@ -52,7 +52,7 @@ public final class MetaStoreServer implements AutoCloseable {
 
     private final ServerConfig config;
     private final FatalHandler onFatal;
-    private final @Nullable MeterRegistry meters;
+    private volatile @Nullable MeterRegistry meters;
     private final InjectedFaults faults = new InjectedFaults();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
     private final AtomicBoolean removed = new AtomicBoolean();
@@ -219,6 +219,10 @@ public final class MetaStoreServer implements AutoCloseable {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    void setMeterRegistry(MeterRegistry registry) {
+        meters = registry;
     }
 
     InjectedFaults faults() {

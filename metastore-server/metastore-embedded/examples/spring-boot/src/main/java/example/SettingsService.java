@@ -1,9 +1,16 @@
 package example;
 
 import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.metrics.MicrometerMetrics;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.actuate.health.AbstractHealthIndicator;
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 
@@ -15,7 +22,22 @@ public class SettingsService {
     }
 
     @Bean
-    MetaStore metaStore(@Value("${settings.data-dir}") String dataDir) {
-        return MetaStore.inMemory(Path.of(dataDir)).start();
+    MetaStore metaStore(@Value("${settings.data-dir}") String dataDir, MeterRegistry registry) {
+        return MetaStore.inMemory(Path.of(dataDir))
+                .metrics(MicrometerMetrics.of(registry))
+                .start();
+    }
+
+    /** A linearizable read needs a running member and a quorum. The actuator reports an exception as DOWN. */
+    @Bean
+    HealthIndicator metaStoreHealthIndicator(MetaStore store) {
+        MetaStoreClient client = store.client().withTimeout(Duration.ofSeconds(5));
+        return new AbstractHealthIndicator() {
+            @Override
+            protected void doHealthCheck(Health.Builder health) {
+                client.get("health");
+                health.up();
+            }
+        };
     }
 }

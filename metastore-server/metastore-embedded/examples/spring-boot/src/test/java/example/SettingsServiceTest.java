@@ -1,5 +1,6 @@
 package example;
 
+import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.testing.MetaStoreTest;
 import java.net.URI;
 import java.nio.file.Path;
@@ -33,6 +34,34 @@ class SettingsServiceTest {
                     .exchange()
                     .expectBody(String.class)
                     .isEqualTo("green");
+        }
+    }
+
+    @Test
+    void actuatorReportsTheMember() {
+        try (var service = start()) {
+            http(service)
+                    .get()
+                    .uri("/actuator/metrics/etcd_server_has_leader")
+                    .exchange()
+                    .expectBody()
+                    .jsonPath("$.measurements[0].value")
+                    .isEqualTo(1.0);
+            http(service)
+                    .get()
+                    .uri("/actuator/health")
+                    .exchange()
+                    .expectStatus()
+                    .isOk();
+
+            service.getBean(MetaStore.class).close();
+
+            http(service)
+                    .get()
+                    .uri("/actuator/health")
+                    .exchange()
+                    .expectStatus()
+                    .isEqualTo(503);
         }
     }
 

@@ -8,6 +8,8 @@ import io.metastore.embedded.internal.Join;
 import io.metastore.embedded.internal.LocalMember;
 import io.metastore.embedded.internal.LocalRouter;
 import io.metastore.embedded.internal.TempDirectory;
+import io.metastore.embedded.metrics.MetricsSink;
+import io.metastore.raft.internal.workaround.SharedThreads;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import java.net.URI;
@@ -25,6 +27,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * An etcd v3 member inside this JVM. Thread-safe.
@@ -153,6 +156,7 @@ public final class MetaStore implements AutoCloseable {
     public void leave(MetaStoreClient root) {
         member.leave(root.admin());
         release();
+        awaitThreads();
     }
 
     /** Transfers Raft leadership and stops the member. Watches fail; leases and locks that are still open expire. Idempotent. */
@@ -161,6 +165,12 @@ public final class MetaStore implements AutoCloseable {
         runtime.drain();
         member.close();
         release();
+        awaitThreads();
+    }
+
+    private void awaitThreads() {
+        runtime.awaitTermination();
+        SharedThreads.releaseIdle();
     }
 
     private void release() {
@@ -186,6 +196,7 @@ public final class MetaStore implements AutoCloseable {
 
         private final Map<Flag, String> flags = new EnumMap<>(Flag.class);
         private @Nullable MetaStoreClient joinThrough;
+        private @Nullable MetricsSink metrics;
 
         private Builder(String engine) {
             flags.put(Flag.STORAGE_ENGINE, engine);
@@ -273,6 +284,16 @@ public final class MetaStore implements AutoCloseable {
         }
 
         /**
+         * Publishes the member's metrics while it runs, tagged with {@code member} and {@code member_id}.
+         *
+         * @param sink for example {@code MicrometerMetrics.of(registry)}
+         */
+        public Builder metrics(MetricsSink sink) {
+            metrics = Objects.requireNonNull(sink, "sink");
+            return this;
+        }
+
+        /**
          * Sets server flags as on the command line, such as {@code --auto-compaction-retention=1h}.
          *
          * @throws IllegalArgumentException if a flag is unknown or its value is malformed
@@ -317,13 +338,18 @@ public final class MetaStore implements AutoCloseable {
                 all.putIfAbsent(Flag.ADVERTISE_CLIENT_URLS, clientUrls);
             }
             if (!all.getOrDefault(Flag.DATA_DIR, "").isEmpty()) {
-                return new MetaStore(launch(all, false), null);
+                if (Flags.isTrue(all.getOrDefault(Flag.UNSAFE_NO_FSYNC, "false"))) {
+                    LoggerFactory.getLogger(MetaStore.class)
+                            .warn(
+                                    "UNSAFE: fsync is off, a power cut will lose acknowledged writes and may elect two leaders");
+                }
+                return new MetaStore(launch(all, false).start(metrics), null);
             }
             TempDirectory temporary = TempDirectory.create();
             all.put(Flag.DATA_DIR, temporary.path().toString());
             all.putIfAbsent(Flag.UNSAFE_NO_FSYNC, "true"); // no later start reads this directory
             try {
-                return new MetaStore(launch(all, true), temporary);
+                return new MetaStore(launch(all, true).start(metrics), temporary);
             } catch (RuntimeException invalid) {
                 temporary.close();
                 throw invalid;

@@ -6,6 +6,7 @@ import com.google.common.net.InetAddresses;
 import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.internal.ClientRuntime;
 import io.metastore.embedded.internal.ConnectedClient;
+import io.metastore.embedded.metrics.MetricsSink;
 import io.metastore.internal.remote.ClientTls;
 import io.metastore.internal.remote.Endpoint;
 import io.metastore.internal.remote.Login;
@@ -27,6 +28,7 @@ public final class RemoteBuilder {
     private @Nullable String serverName;
     private @Nullable Duration refreshInterval;
     private @Nullable String user;
+    private @Nullable MetricsSink metrics;
     private String password = "";
     private Duration timeout = ClientRuntime.DEFAULT_TIMEOUT;
 
@@ -90,6 +92,16 @@ public final class RemoteBuilder {
     }
 
     /**
+     * Publishes the client's calls, retries and connection state until it is closed.
+     *
+     * @param sink for example {@code MicrometerMetrics.of(registry)}
+     */
+    public RemoteBuilder metrics(MetricsSink sink) {
+        metrics = requireNonNull(sink, "sink");
+        return this;
+    }
+
+    /**
      * Returns a client that connects in the background, so the cluster may start later.
      *
      * @throws IllegalArgumentException if an endpoint, a TLS file or a duration is invalid
@@ -108,8 +120,9 @@ public final class RemoteBuilder {
                 members,
                 context == null ? ClientTls.ofPem(trustedCa, certificate, key) : ClientTls.of(context),
                 serverName,
-                user == null ? null : new Login(user, password),
+                user == null ? null : new Login(user, password, ClientRuntime.DEFAULT_TIMEOUT),
                 timeout,
-                refreshInterval);
+                refreshInterval,
+                metrics);
     }
 }

@@ -2,20 +2,28 @@ package io.metastore.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.testing.TestCluster;
 import java.io.File;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Modifier;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
+import java.util.logging.LogManager;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Checks the packaged jar. The unit tests run before relocation. */
 class ShadedJarIT {
@@ -32,7 +40,7 @@ class ShadedJarIT {
     void publicApiHasNoRelocatedOrInternalTypes() throws Exception {
         List<String> signatures = new ArrayList<>();
         for (String entry : entries()) {
-            if (entry.matches("io/metastore/embedded/(client/|recipes/|testing/)?[\\w$]+\\.class")) {
+            if (entry.matches("io/metastore/embedded/(client/|metrics/|recipes/|testing/)?[\\w$]+\\.class")) {
                 Class<?> type = Class.forName(entry.replace(".class", "").replace('/', '.'));
                 if (Modifier.isPublic(type.getModifiers())) {
                     Stream.<Executable>concat(Stream.of(type.getMethods()), Stream.of(type.getConstructors()))
@@ -57,6 +65,39 @@ class ShadedJarIT {
                 .contains("console page: true", "console query: true")
                 .doesNotContain("Vulnerable protobuf", "SEVERE", "\tat ");
         assertThat(home).isEmptyDirectory();
+    }
+
+    @Test
+    void logsOnlyThroughSlf4jWithoutSecretsOrNeedlessWarnings() throws Exception {
+        ch.qos.logback.classic.Logger library = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger("io.metastore");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        library.addAppender(log);
+        try {
+            // A busy machine must not cause warnings about slow requests.
+            MetaStore.inMemory()
+                    .listen(URI.create("http://127.0.0.1:0"))
+                    .flags("--warning-apply-duration=1h", "--warning-unary-request-duration=1h")
+                    .start()
+                    .close();
+        } finally {
+            library.detachAppender(log);
+        }
+        try (TestCluster cluster = TestCluster.builder().tls(true).auth(true).start();
+                RemoteClient client = MetaStore.remote(cluster.clientEndpoints())
+                        .trustedCa(cluster.certificate())
+                        .credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD)
+                        .connect()) {
+            client.put("k", SecretScanner.VALUE);
+        }
+
+        assertThat(log.list)
+                .anyMatch(event -> event.getLoggerName().contains("jraft"))
+                .filteredOn(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+                .isEmpty();
+        SecretScanner.assertNothingFound();
+        assertThat(Collections.list(LogManager.getLogManager().getLoggerNames()))
+                .noneMatch(name -> name.startsWith("io.metastore.shaded."));
     }
 
     @Test

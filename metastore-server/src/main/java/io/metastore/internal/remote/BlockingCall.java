@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 
 /** A call that uses a channel directly and blocks, such as a download. */
 interface BlockingCall<T> {
@@ -32,7 +33,7 @@ interface BlockingCall<T> {
             throws IOException, InterruptedException {
         for (int logins = 1; ; logins++) {
             CompletableFuture<String> token = invoker.token();
-            var login = MetadataUtils.newAttachHeadersInterceptor(Headers.of(await(token), false));
+            var login = MetadataUtils.newAttachHeadersInterceptor(Headers.of(awaitToken(invoker, token), false));
             Route route = awaitRoute(invoker);
             try {
                 DedicatedRoute.Task<T> task =
@@ -60,6 +61,24 @@ interface BlockingCall<T> {
             return response.get();
         } catch (ExecutionException failed) {
             throw CallException.from(Objects.requireNonNull(failed.getCause()));
+        }
+    }
+
+    private static String awaitToken(Invoker invoker, CompletableFuture<String> token) throws InterruptedException {
+        Login login = invoker.login();
+        if (login == null || !login.outlasts(invoker.timeout())) {
+            return await(token);
+        }
+        CompletableFuture<String> bounded = token.copy();
+        Future<?> timeout = invoker.timer()
+                .schedule(
+                        invoker.timeout(),
+                        () -> bounded.completeExceptionally(
+                                CallException.unavailable(invoker.timeoutMessage() + Login.PENDING, Stage.NOT_SENT)));
+        try {
+            return await(bounded);
+        } finally {
+            timeout.cancel(false);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.metastore.internal.remote;
 
 import io.metastore.internal.remote.CallException.Stage;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -9,18 +10,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Bounds the unary calls in flight, so that a burst neither overloads the member nor takes the HTTP/2 streams that probes,
  * watches and renewals need. Further calls wait in order of arrival until their timeout. Thread-safe.
+ *
+ * <p>Without a quorum, calls that wait for a leader take all slots. Calls that need no leader have a few more of their own.
  */
 public final class CallLimiter {
     /** Half of the open calls that a member with 256 MiB allows one address. */
     private static final int MAX_CALLS = 512;
 
     private static final int RESERVED_STREAMS = 16;
+    private static final int LEADERLESS_SLOTS = 4;
     private static final long MAX_BYTES = 4 << 20;
     private static final long MAX_WAITING_BYTES = Runtime.getRuntime().maxMemory() / 2;
 
     // Guarded by this.
     private final Set<UnaryCall<?, ?>> urgent = new LinkedHashSet<>();
     private final Set<UnaryCall<?, ?>> ordinary = new LinkedHashSet<>();
+    /** The waiting calls that need no leader. They are in one of the other queues too. */
+    private final Set<UnaryCall<?, ?>> leaderless = new LinkedHashSet<>();
+
+    private final Set<UnaryCall<?, ?>> inLeaderlessSlots = new HashSet<>();
     private int maxCalls = SocketMeter.USUAL_MAX_STREAMS - RESERVED_STREAMS;
     private int maxStreams = SocketMeter.USUAL_MAX_STREAMS;
     private int lastingStreams;
@@ -63,11 +71,18 @@ public final class CallLimiter {
         if (waitingBytes == 0 && tryAdmit(call)) {
             return true;
         }
+        if (!call.requiresLeader() && leaderless.isEmpty() && inLeaderlessSlots.size() < LEADERLESS_SLOTS) {
+            inLeaderlessSlots.add(call);
+            return true;
+        }
         if (waitingBytes >= MAX_WAITING_BYTES && !call.isUrgent()) {
             throw CallException.unavailable(
                     "the requests that wait in this client fill half of the heap", Stage.UNROUTABLE);
         }
         (call.isUrgent() ? urgent : ordinary).add(call);
+        if (!call.requiresLeader()) {
+            leaderless.add(call);
+        }
         waitingBytes += call.bytes();
         return false;
     }
@@ -87,12 +102,13 @@ public final class CallLimiter {
 
     void release(UnaryCall<?, ?> call) {
         synchronized (this) {
-            if (waitingBytes > 0 && (ordinary.remove(call) || urgent.remove(call))) {
-                waitingBytes -= call.bytes();
+            if (waitingBytes > 0 && dequeue(call)) {
                 return;
             }
-            calls--;
-            bytes -= call.bytes();
+            if (inLeaderlessSlots.isEmpty() || !inLeaderlessSlots.remove(call)) {
+                calls--;
+                bytes -= call.bytes();
+            }
             // An admitted call can fail at once. Without the flag, its release would recurse through the whole queue.
             if (waitingBytes == 0 || admitting) {
                 return;
@@ -104,15 +120,29 @@ public final class CallLimiter {
         }
     }
 
+    private boolean dequeue(UnaryCall<?, ?> call) {
+        if (!ordinary.remove(call) && !urgent.remove(call)) {
+            return false;
+        }
+        leaderless.remove(call);
+        waitingBytes -= call.bytes();
+        return true;
+    }
+
     private synchronized @Nullable UnaryCall<?, ?> admitNext() {
+        if (!leaderless.isEmpty() && inLeaderlessSlots.size() < LEADERLESS_SLOTS) {
+            UnaryCall<?, ?> next = leaderless.iterator().next();
+            dequeue(next);
+            inLeaderlessSlots.add(next);
+            return next;
+        }
         Iterator<UnaryCall<?, ?>> queue = (urgent.isEmpty() ? ordinary : urgent).iterator();
         UnaryCall<?, ?> next = queue.hasNext() ? queue.next() : null;
         if (next == null || !tryAdmit(next)) {
             admitting = false;
             return null;
         }
-        queue.remove();
-        waitingBytes -= next.bytes();
+        dequeue(next);
         return next;
     }
 }

@@ -78,6 +78,11 @@ final class Connection implements Route {
     }
 
     @Override
+    public boolean isCongested() {
+        return prober.isCongested();
+    }
+
+    @Override
     public ManagedChannel openSpareChannel() {
         return dialer.open(address, new SocketMeter());
     }

@@ -82,6 +82,7 @@ final class Dialer implements AutoCloseable {
                     .eventLoopGroup(loop)
                     .channelFactory(() -> newSocket(meter), InetSocketAddress.class)
                     .directExecutor()
+                    .offloadExecutor(lookups) // gRPC's shared pool would outlive this dialer
                     .flowControlWindow(WINDOW_BYTES)
                     .maxInboundMessageSize(Integer.MAX_VALUE);
             ManagedChannel channel =
@@ -131,5 +132,12 @@ final class Dialer implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         loop.shutdownGracefully(100, 2000, TimeUnit.MILLISECONDS);
+    }
+
+    /** Waits for the event loop to exit after {@link #close}, unless called on it. */
+    void awaitTermination() {
+        if (!loop.next().inEventLoop()) {
+            loop.terminationFuture().awaitUninterruptibly(3, TimeUnit.SECONDS);
+        }
     }
 }

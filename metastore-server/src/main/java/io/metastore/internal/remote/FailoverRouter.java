@@ -44,6 +44,7 @@ public final class FailoverRouter implements Router, AutoCloseable {
     private volatile List<Endpoint> discovered = List.of();
     private volatile Connectivity connectivity = Connectivity.CONNECTING;
     private volatile Runnable onConnectivityChange = () -> {};
+    private volatile @Nullable CallListener callListener;
     /** The current connection, unless it is unreachable. */
     private volatile @Nullable Connection usable;
 
@@ -117,6 +118,15 @@ public final class FailoverRouter implements Router, AutoCloseable {
     @Override
     public CallLimiter limiter() {
         return limiter;
+    }
+
+    @Override
+    public @Nullable CallListener callListener() {
+        return callListener;
+    }
+
+    public void setCallListener(CallListener listener) {
+        callListener = listener;
     }
 
     @Override
@@ -282,6 +292,11 @@ public final class FailoverRouter implements Router, AutoCloseable {
     public void close() {
         closed = true;
         dialer.close();
+    }
+
+    /** Waits a few seconds at most for the I/O thread to exit after {@link #close}. */
+    public void awaitTermination() {
+        dialer.awaitTermination();
     }
 
     /** Dials each address independently, so that a silent one delays no other. */

@@ -1,9 +1,11 @@
 package io.metastore.internal.remote;
 
+import com.google.common.collect.Comparators;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.internal.remote.CallException.Stage;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -11,11 +13,21 @@ import org.jspecify.annotations.Nullable;
 /** A user's credentials and current token. Concurrent requests share one Authenticate call. Thread-safe. */
 public final class Login {
     static final String NO_TOKEN = "";
+    /** Explains a timeout. */
+    static final String PENDING = ": the login has not completed yet";
 
     private final AuthenticateRequest request;
     private final AtomicReference<@Nullable CompletableFuture<String>> current = new AtomicReference<>();
 
+    private final Duration minTimeout;
+
     public Login(String user, String password) {
+        this(user, password, Duration.ZERO);
+    }
+
+    /** A login gets at least {@code minTimeout}, so that it outlasts a hurried request and serves the following ones. */
+    public Login(String user, String password, Duration minTimeout) {
+        this.minTimeout = minTimeout;
         request = AuthenticateRequest.newBuilder()
                 .setName(user)
                 .setPassword(password)
@@ -29,7 +41,8 @@ public final class Login {
         if (existing != null) {
             return existing;
         }
-        invoker.withLogin(null).call(AuthGrpc.getAuthenticateMethod(), request).whenComplete((response, failure) -> {
+        Invoker anonymous = invoker.withLogin(null).withTimeout(Comparators.max(invoker.timeout(), minTimeout));
+        anonymous.call(AuthGrpc.getAuthenticateMethod(), request).whenComplete((response, failure) -> {
             if (failure == null) {
                 fresh.complete(response.getToken());
                 return;
@@ -45,6 +58,15 @@ public final class Login {
             }
         });
         return fresh;
+    }
+
+    boolean isPending() {
+        CompletableFuture<String> token = current.get();
+        return token != null && !token.isDone();
+    }
+
+    boolean outlasts(Duration timeout) {
+        return minTimeout.compareTo(timeout) > 0;
     }
 
     void invalidate(CompletableFuture<String> token) {

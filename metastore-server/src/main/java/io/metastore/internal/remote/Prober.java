@@ -48,6 +48,7 @@ final class Prober {
     private final long requiredClusterId;
     private boolean connected;
     private boolean identified;
+    private volatile boolean congested;
     private long roundTripNanos = CONNECT_NANOS;
 
     // The peer has received all bytes that were sent before its last answered probe.
@@ -81,6 +82,11 @@ final class Prober {
                             ? new Health(State.DEGRADED, "requests time out")
                             : health;
                 });
+    }
+
+    /** Whether the last probe was still queued after other data when its time was up. Thread-safe. */
+    boolean isCongested() {
+        return congested;
     }
 
     private boolean needsIdentity(Health health) {
@@ -181,6 +187,7 @@ final class Prober {
             var unused = timer.apply(Duration.ZERO, () -> {
                 if (!result.isDone() && health.responds()) {
                     long now = System.nanoTime();
+                    congested = false;
                     roundTripNanos = Math.min(roundTripNanos, now - startNanos);
                     uploadBytesPerNano = Math.max(
                             MIN_UPLOAD_BYTES_PER_NANO, (sentBefore - confirmedBytes) / (now - confirmedNanos + 1.0));
@@ -201,6 +208,7 @@ final class Prober {
                 if (connected
                         && (meter.received() - receivedBefore >= SocketMeter.MIN_PROGRESS_BYTES
                                 || connection.hasRespondedSince(startNanos))) {
+                    congested = true;
                     result.complete(new Health(State.HEALTHY, "busy"));
                 } else {
                     ifSilent.run();

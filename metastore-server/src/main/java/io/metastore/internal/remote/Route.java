@@ -21,6 +21,11 @@ public interface Route {
         return 0;
     }
 
+    /** Whether responses queue after other data for seconds, as on a saturated link. */
+    default boolean isCongested() {
+        return false;
+    }
+
     /** Opens another connection to the same address, which the caller must shut down. Returns null in process. */
     default @Nullable ManagedChannel openSpareChannel() {
         return null;

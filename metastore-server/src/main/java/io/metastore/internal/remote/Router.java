@@ -27,6 +27,10 @@ public interface Router {
         return null;
     }
 
+    default @Nullable CallListener callListener() {
+        return null;
+    }
+
     default Connectivity connectivity() {
         return Connectivity.CONNECTED;
     }

@@ -53,6 +53,16 @@ final class UnaryCall<Q, R> {
     }
 
     CompletableFuture<R> start() {
+        CallListener listener = invoker.router().callListener();
+        if (listener != null) {
+            long startNanos = System.nanoTime();
+            response.whenComplete((value, failure) -> listener.onComplete(
+                    method,
+                    failure == null
+                            ? Status.Code.OK
+                            : CallException.from(failure).status().getCode(),
+                    System.nanoTime() - startNanos));
+        }
         // Admitted calls wait for a login, and the status must be available while they wait for a leader.
         CallLimiter limiter = request instanceof AuthenticateRequest || request instanceof StatusRequest
                 ? null
@@ -62,7 +72,8 @@ final class UnaryCall<Q, R> {
                 attempt();
             }
         } catch (CallException queueFull) {
-            return CompletableFuture.failedFuture(queueFull);
+            response.completeExceptionally(queueFull);
+            return response;
         }
         if (!response.isDone()) { // a cached in-process read needs no timer
             startTimeout(invoker.options().contains(Invoker.Option.WHILE_RECEIVING) ? MAX_TIMEOUT_RESTARTS : 0);
@@ -129,7 +140,7 @@ final class UnaryCall<Q, R> {
         attempt.send(Headers.of(tokenValue, requiresLeader()));
     }
 
-    private boolean requiresLeader() {
+    boolean requiresLeader() {
         return !invoker.options().contains(Invoker.Option.WITHOUT_LEADER)
                 && invoker.router().isRemote()
                 && !(request instanceof StatusRequest)
@@ -147,8 +158,7 @@ final class UnaryCall<Q, R> {
         boolean isSafe = isStale || isShed || failure.isUnprocessed() || Idempotence.holdsFor(request);
         boolean now =
                 (isStale || failure.error() == EtcdError.LEADER_CHANGED) && immediateRetries++ < MAX_IMMEDIATE_RETRIES;
-        boolean later = invoker.router().isRemote()
-                && (isStale || isShed || failure.isTransient())
+        boolean later = (isStale || (invoker.router().isRemote() && (isShed || failure.isTransient())))
                 && (failure.stage() == Stage.SENT || failure.stage() == Stage.NOT_SENT);
         if (!isSafe || !(now || later)) {
             response.completeExceptionally(failure);
@@ -156,6 +166,10 @@ final class UnaryCall<Q, R> {
         }
         synchronized (this) {
             inFlight = null;
+        }
+        CallListener listener = invoker.router().callListener();
+        if (listener != null) {
+            listener.onRetry(method);
         }
         if (now) {
             attempt();
@@ -188,6 +202,10 @@ final class UnaryCall<Q, R> {
         CallLimiter limiter = invoker.router().limiter();
         if (limiter != null && limiter.isWaiting(this)) {
             return ": the request was still queued after this client's earlier ones";
+        }
+        Login login = invoker.login();
+        if (login != null && login.isPending()) {
+            return Login.PENDING;
         }
         CallException last = lastFailure;
         return last == null ? "" : ": " + last.getMessage();

@@ -3,13 +3,17 @@ package io.metastore.raft.internal.workaround;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcUtils;
+import com.alipay.sofa.jraft.util.Recyclers;
 import com.alipay.sofa.jraft.util.Utils;
 import com.google.protobuf.GeneratedMessage;
 import java.lang.invoke.MethodHandles;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.logging.Filter;
+import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /** Configures jraft's static state without leaving system properties set. Has no effect on classes that the host loaded first. */
 public final class JraftGlobals {
@@ -19,6 +23,10 @@ public final class JraftGlobals {
             String.valueOf(256 << 10),
             // Each thread would keep up to 256 AppendEntries buffers of up to 4 MiB.
             "jraft.max_collector_size_per_thread",
+            "0",
+            // An in-process write appends on the application's thread, where an object pool would keep our class
+            // loader.
+            "jraft.recyclers.maxCapacityPerThread",
             "0",
             // jraft starts timer threads per core, for thousands of groups. A member has one.
             "jraft.available_processors",
@@ -56,6 +64,7 @@ public final class JraftGlobals {
         try {
             MethodHandles.lookup().ensureInitialized(Utils.class);
             MethodHandles.lookup().ensureInitialized(RpcUtils.class);
+            MethodHandles.lookup().ensureInitialized(Recyclers.class);
         } catch (IllegalAccessException e) {
             throw new IllegalStateException("cannot initialize jraft", e);
         } finally {
@@ -63,11 +72,30 @@ public final class JraftGlobals {
         }
     }
 
-    /** jraft's messages come from an old protoc, but only peers send them. Warnings about the host's messages still appear. */
+    /** Replaces the filter of an earlier class loader, because chaining them would keep all those loaders. */
     private static void filterGencodeWarnings() {
-        String warning = "Vulnerable protobuf generated type in use: " + Node.class.getPackageName();
         Filter previous = PROTOBUF_LOG.getFilter();
-        PROTOBUF_LOG.setFilter(record -> !String.valueOf(record.getMessage()).startsWith(warning)
-                && (previous == null || previous.isLoggable(record)));
+        if (previous instanceof Supplier<?> earlier
+                && earlier.getClass().getName().equals(GencodeFilter.class.getName())) {
+            previous = (Filter) earlier.get();
+        }
+        PROTOBUF_LOG.setFilter(new GencodeFilter(previous));
+    }
+
+    /** jraft's messages come from an old protoc, but only peers send them. Warnings about the host's messages still appear. */
+    private record GencodeFilter(@Nullable Filter host) implements Filter, Supplier<@Nullable Filter> {
+        private static final String WARNING =
+                "Vulnerable protobuf generated type in use: " + Node.class.getPackageName();
+
+        @Override
+        public boolean isLoggable(LogRecord record) {
+            return !String.valueOf(record.getMessage()).startsWith(WARNING)
+                    && (host == null || host.isLoggable(record));
+        }
+
+        @Override
+        public @Nullable Filter get() {
+            return host;
+        }
     }
 }

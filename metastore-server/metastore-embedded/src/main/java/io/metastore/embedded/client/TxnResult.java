@@ -1,5 +1,6 @@
 package io.metastore.embedded.client;
 
+import io.metastore.embedded.internal.TxnReads;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -16,7 +17,7 @@ import java.util.Optional;
  */
 public record TxnResult(boolean succeeded, long revision, Map<String, Optional<KeyValue>> reads) {
     public TxnResult {
-        reads = Map.copyOf(reads);
+        reads = reads instanceof TxnReads ? reads : Map.copyOf(reads);
     }
 
     /**
@@ -38,7 +39,7 @@ public record TxnResult(boolean succeeded, long revision, Map<String, Optional<K
      * @throws IllegalArgumentException if the branch that ran did not read the prefix
      */
     public List<KeyValue> getPrefix(String prefix) {
-        if (!reads.containsKey(prefix)) {
+        if (!(reads instanceof TxnReads known ? known.covers(prefix) : reads.containsKey(prefix))) {
             throw new IllegalArgumentException("the branch that ran did not read the prefix " + prefix);
         }
         return reads.values().stream()

@@ -16,7 +16,7 @@ public interface Watch extends AutoCloseable {
 
     /**
      * Returns whether the watch is registered on a healthy member and its listener has caught up. Sends no request, so it notices
-     * an outage or a blocked listener only after a few seconds.
+     * an outage, a backlog in the member or the network, or a blocked listener only after a few seconds.
      */
     default boolean isCurrent() {
         return !whenClosed().isDone();

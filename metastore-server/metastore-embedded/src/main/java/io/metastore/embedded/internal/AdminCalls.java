@@ -206,6 +206,8 @@ final class AdminCalls implements Admin {
             throw Errors.ofRead(failure);
         } catch (InterruptedException interrupted) {
             throw Futures.interrupted(interrupted);
+        } finally {
+            CallerThread.clean();
         }
     }
 }

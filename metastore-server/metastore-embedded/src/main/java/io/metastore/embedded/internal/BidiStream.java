@@ -28,7 +28,7 @@ abstract class BidiStream<Q, R> {
     private final Executor serial;
     private final CompletableFuture<String> token;
     private final List<Q> unsent = new ArrayList<>();
-    private @Nullable Route route;
+    private volatile @Nullable Route route;
     private @Nullable ManagedChannel ownChannel;
     private @Nullable ClientCall<Q, R> call;
     private @Nullable CallLimiter reservedIn;
@@ -125,6 +125,12 @@ abstract class BidiStream<Q, R> {
         } catch (CallException noOtherMember) {
             return false;
         }
+    }
+
+    /** Thread-safe. */
+    final boolean isCongested() {
+        Route used = route;
+        return used != null && used.isCongested();
     }
 
     /** Discards the token if a new stream with a new login can cure the failure, and returns whether it can. */

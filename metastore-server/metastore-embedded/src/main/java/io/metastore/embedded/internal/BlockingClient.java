@@ -56,7 +56,7 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
     @Override
     public MetaStoreClient withCredentials(String user, String password) {
         return new BlockingClient(
-                Rpc.of(rpc.runtime(), rpc.invoker().withLogin(new Login(user, password)))
+                Rpc.of(rpc.runtime(), rpc.invoker().withLogin(new Login(user, password, ClientRuntime.DEFAULT_TIMEOUT)))
                         .in(rpc.namespace()),
                 lockTtl);
     }

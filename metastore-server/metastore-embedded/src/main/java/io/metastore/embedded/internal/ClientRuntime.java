@@ -1,5 +1,6 @@
 package io.metastore.embedded.internal;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
@@ -19,10 +20,15 @@ import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor.AbortPolicy;
+import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
+import java.util.concurrent.TimeUnit;
 
 /** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
 public final class ClientRuntime implements AutoCloseable {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(1);
+    private static final String THREAD_PREFIX = "metastore-client-";
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
     static final Duration DEFAULT_LOCK_TTL = Duration.ofSeconds(10);
     /** How long closing waits for leases to be revoked. After that, they expire. */
@@ -30,15 +36,17 @@ public final class ClientRuntime implements AutoCloseable {
 
     /** Runs renewals, retries and timeouts, and never application code. */
     private final CallTimer timer = new CallTimer(daemons("timer"));
-    /** Has at most one task for each stream, lease or lock, so that a blocked listener delays no other. */
-    private final ExecutorService listeners = Executors.newCachedThreadPool(daemons("listener"));
+    /** Has at most one task for each watch stream, and never runs application code. */
+    private final ExecutorService streams = Executors.newCachedThreadPool(daemons("stream"));
+    /** Reports acquired and lost locks, lost leases, closed watches and connection states. */
+    private final ExecutorService listeners = new ListenerPool(daemons("listener"), timer, new AbortPolicy());
     /** A fork-join pool adds a thread while a callback waits for another request. */
     private final ExecutorService callbacks =
             new ForkJoinPool(Math.max(4, Runtime.getRuntime().availableProcessors()), CallbackThread::new, null, true);
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
     private final Set<CompletableFuture<?>> revocations = ConcurrentHashMap.newKeySet();
-    private final ListenerPool watchListeners = new ListenerPool(daemons("watch"), timer);
+    private final ListenerPool watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
     private final ScanOrigins scanOrigins = new ScanOrigins();
     private volatile boolean closed;
 
@@ -74,6 +82,10 @@ public final class ClientRuntime implements AutoCloseable {
 
     void retryLater(Runnable task) {
         schedule(RETRY_PAUSE, task);
+    }
+
+    void runStreamTask(Runnable task) {
+        execute(streams, task);
     }
 
     void runListener(Runnable task) {
@@ -131,9 +143,24 @@ public final class ClientRuntime implements AutoCloseable {
         abortAll();
         timer.close();
         List.copyOf(revocations).forEach(revocation -> revocation.complete(null));
-        watchListeners.shutdown();
-        listeners.shutdown();
-        callbacks.shutdown();
+        List.of(streams, watchListeners, listeners, callbacks).forEach(ExecutorService::shutdown);
+    }
+
+    /**
+     * Waits briefly for the threads to exit after {@link #close}, because a container may unload their classes next. A listener
+     * that blocks keeps its thread.
+     */
+    public void awaitTermination() {
+        CallerThread.clean();
+        NettyFinalizers.loadClasses();
+        if (Thread.currentThread().getName().startsWith(THREAD_PREFIX)) {
+            return; // a listener must not wait for itself
+        }
+        long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
+        for (ExecutorService pool : List.of(timer.executor(), streams, watchListeners, listeners, callbacks)) {
+            var unused = Uninterruptibles.awaitTerminationUninterruptibly(
+                    pool, deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+        }
     }
 
     static RejectedException closedError() {
@@ -142,7 +169,7 @@ public final class ClientRuntime implements AutoCloseable {
 
     private static ThreadFactory daemons(String role) {
         return task -> {
-            Thread thread = new Thread(task, "metastore-client-" + role);
+            Thread thread = new Thread(task, THREAD_PREFIX + role);
             thread.setDaemon(true);
             return thread;
         };
@@ -152,7 +179,7 @@ public final class ClientRuntime implements AutoCloseable {
     private static final class CallbackThread extends ForkJoinWorkerThread {
         CallbackThread(ForkJoinPool pool) {
             super(pool);
-            setName("metastore-client-callback");
+            setName(THREAD_PREFIX + "callback");
         }
     }
 }

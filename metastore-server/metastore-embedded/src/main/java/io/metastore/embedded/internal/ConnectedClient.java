@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.metastore.embedded.client.ConnectionState;
 import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.metrics.MetricsSink;
 import io.metastore.internal.remote.ClientTls;
 import io.metastore.internal.remote.Endpoint;
 import io.metastore.internal.remote.FailoverRouter;
@@ -20,13 +21,18 @@ public final class ConnectedClient extends BlockingClient implements RemoteClien
     private final ClientRuntime runtime;
     private final FailoverRouter router;
     private final ConnectionStates states;
+    private final @Nullable ClientMetrics metrics;
 
-    private ConnectedClient(Rpc rpc, FailoverRouter router) {
+    private ConnectedClient(Rpc rpc, FailoverRouter router, @Nullable MetricsSink sink) {
         super(rpc, ClientRuntime.DEFAULT_LOCK_TTL);
         this.runtime = rpc.runtime();
         this.router = router;
         this.states = new ConnectionStates(runtime, router);
         router.onConnectivityChange(states::publish);
+        this.metrics = sink == null ? null : new ClientMetrics(sink, runtime::runListener, states::current);
+        if (metrics != null) {
+            router.setCallListener(metrics);
+        }
     }
 
     public static RemoteClient connect(
@@ -35,7 +41,8 @@ public final class ConnectedClient extends BlockingClient implements RemoteClien
             @Nullable String serverName,
             @Nullable Login login,
             Duration timeout,
-            @Nullable Duration refreshInterval) {
+            @Nullable Duration refreshInterval,
+            @Nullable MetricsSink metrics) {
         requirePositive(timeout, "timeout");
         if (refreshInterval != null) {
             requirePositive(refreshInterval, "refresh interval");
@@ -47,7 +54,8 @@ public final class ConnectedClient extends BlockingClient implements RemoteClien
         if (refreshInterval != null) {
             new EndpointRefresh(rpc, router, endpoints.stream().anyMatch(Endpoint::tls), refreshInterval).run();
         }
-        return new ConnectedClient(rpc, router);
+        CallerThread.clean();
+        return new ConnectedClient(rpc, router, metrics);
     }
 
     @Override
@@ -66,5 +74,10 @@ public final class ConnectedClient extends BlockingClient implements RemoteClien
         states.publish();
         router.close();
         runtime.close();
+        if (metrics != null) {
+            metrics.close();
+        }
+        router.awaitTermination();
+        runtime.awaitTermination();
     }
 }

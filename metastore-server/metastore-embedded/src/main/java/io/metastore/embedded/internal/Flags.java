@@ -11,6 +11,11 @@ import java.util.Map;
 public final class Flags {
     private Flags() {}
 
+    /** Whether the value of a boolean flag, which {@link #parse} has accepted, is true. */
+    public static boolean isTrue(String value) {
+        return value.matches("(?i)true|t|1");
+    }
+
     /**
      * Parses arguments such as {@code --max-txn-ops=1024}, as the command line does.
      *

@@ -17,6 +17,7 @@ import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -87,10 +88,12 @@ record KvCalls(Rpc rpc) {
     private TxnResult result(Txn txn, TxnResponse response) {
         List<Op> branch = response.getSucceeded() ? txn.onSuccess() : txn.onFailure();
         Map<String, Optional<KeyValue>> reads = new HashMap<>();
+        List<String> prefixes = new ArrayList<>();
         for (int i = 0; i < branch.size(); i++) {
             Op op = branch.get(i);
             if (op.kind() == Op.Kind.GET) {
                 if (op.isPrefix()) {
+                    prefixes.add(op.key());
                     reads.replaceAll((key, earlier) -> key.startsWith(op.key()) ? Optional.empty() : earlier);
                 }
                 reads.put(op.key(), Optional.empty());
@@ -99,7 +102,8 @@ record KvCalls(Rpc rpc) {
                         .forEach(entry -> reads.put(entry.key(), Optional.of(entry)));
             }
         }
-        return new TxnResult(response.getSucceeded(), response.getHeader().getRevision(), reads);
+        return new TxnResult(
+                response.getSucceeded(), response.getHeader().getRevision(), new TxnReads(reads, prefixes));
     }
 
     private Compare.Builder compare(Condition condition) {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -13,16 +14,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the listeners of watches, with at most one task for each watch. A few threads serve thousands of quick listeners, and
- * the pool adds threads while listeners are slow, so that they delay no others. Thread-safe.
+ * Runs listeners, with at most one task for each watch, lease or lock. A few threads serve thousands of quick listeners, and
+ * the pool adds threads while listeners are slow, up to a limit, so that they delay no others. Thread-safe.
  */
 final class ListenerPool extends ThreadPoolExecutor {
     private static final int BASE_THREADS = 2;
+    /** More threads do not help listeners that make progress, because they usually wait for each other. */
+    private static final int MAX_BUSY_THREADS = 128;
+    /** The limit while every running listener is blocked. */
+    private static final int MAX_THREADS = 512;
     /** The timer starts the threads, and must stay free for renewals. */
     private static final int MAX_GROWTH = 16;
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(10);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long SOFT_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 16;
     private static final long HARD_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
@@ -31,15 +37,8 @@ final class ListenerPool extends ThreadPoolExecutor {
     private final AtomicBoolean checking = new AtomicBoolean();
     private final AtomicLong queuedBytes = new AtomicLong();
 
-    ListenerPool(ThreadFactory threads, CallTimer timer) {
-        super(
-                BASE_THREADS,
-                Integer.MAX_VALUE,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                threads,
-                new DiscardPolicy());
+    ListenerPool(ThreadFactory threads, CallTimer timer, RejectedExecutionHandler afterShutdown) {
+        super(BASE_THREADS, MAX_THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads, afterShutdown);
         this.timer = timer;
     }
 
@@ -61,6 +60,14 @@ final class ListenerPool extends ThreadPoolExecutor {
     public void execute(Runnable task) {
         super.execute(task);
         checkLater();
+    }
+
+    /** The timer has stopped, so the remaining tasks get their threads now. */
+    @Override
+    public void shutdown() {
+        setCorePoolSize(Math.min(
+                MAX_THREADS, BASE_THREADS + getPoolSize() + Math.min(getQueue().size(), MAX_GROWTH)));
+        super.shutdown();
     }
 
     @Override
@@ -86,8 +93,10 @@ final class ListenerPool extends ThreadPoolExecutor {
         int slow = (int) busySince.values().stream()
                 .filter(since -> now - since > SLOW_NANOS)
                 .count();
+        boolean allBlocked = busySince.values().stream().allMatch(since -> now - since > BLOCKED_NANOS);
         // Raising the core size starts threads for the queued tasks. They expire when they are idle.
-        setCorePoolSize(BASE_THREADS + slow + Math.min(slow, MAX_GROWTH));
+        int wanted = BASE_THREADS + slow + Math.min(slow, MAX_GROWTH);
+        setCorePoolSize(Math.min(wanted, allBlocked ? MAX_THREADS : MAX_BUSY_THREADS));
         setCorePoolSize(BASE_THREADS);
     }
 }

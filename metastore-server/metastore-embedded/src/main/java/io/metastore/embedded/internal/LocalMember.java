@@ -2,6 +2,7 @@ package io.metastore.embedded.internal;
 
 import io.grpc.Channel;
 import io.metastore.embedded.client.Admin;
+import io.metastore.embedded.metrics.MetricsSink;
 import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** One run of a member, from its start until it stops, with its in-process channel. */
 public final class LocalMember implements AutoCloseable {
@@ -20,13 +22,14 @@ public final class LocalMember implements AutoCloseable {
 
     private final MetaStoreServer server;
     private final MemberControl control;
+    private final CompletableFuture<Void> launched = new CompletableFuture<>();
     private final CompletableFuture<Channel> ready;
     private final CompletableFuture<Void> terminated;
     /** Completes after the start's last action, and before any application code that waits for the start. */
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
 
     /**
-     * Starts the member in the background.
+     * Configures the member. The caller must {@link #start} it.
      *
      * @param blockedPeers peer URLs that the member must not connect to
      * @throws IllegalArgumentException if a flag is invalid
@@ -43,7 +46,7 @@ public final class LocalMember implements AutoCloseable {
         control = new MemberControl(server);
         control.blockPeers(blockedPeers);
         terminated = server.whenTerminated();
-        ready = server.startAsync()
+        ready = launched.thenCompose(now -> server.startAsync())
                 .thenApply(started -> {
                     onStarted.accept(this);
                     return control.directChannel();
@@ -58,6 +61,16 @@ public final class LocalMember implements AutoCloseable {
                         settled.complete(null);
                     }
                 });
+    }
+
+    /** Starts the member in the background, and returns it. */
+    public LocalMember start(@Nullable MetricsSink metrics) {
+        if (metrics != null) {
+            MemberMetrics.export(control, metrics);
+        }
+        launched.complete(null);
+        CallerThread.clean();
+        return this;
     }
 
     static MetaStoreServer configure(Map<Flag, String> flags) {

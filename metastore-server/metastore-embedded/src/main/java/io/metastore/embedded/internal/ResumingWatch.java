@@ -52,6 +52,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     private final AtomicLong queuedBytes = new AtomicLong();
     private final CompletableFuture<Watch> created = new CompletableFuture<>();
     private final CompletableFuture<Void> lifetime;
+    private final WatchMultiplexer group;
 
     /** When the oldest events in the queue arrived. */
     private volatile long queuedNanos;
@@ -71,6 +72,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
         this.listener = listener;
         this.deliveries = MoreExecutors.newSequentialExecutor(rpc.runtime().watchListeners());
         this.lifetime = rpc.runtime().newLifetime();
+        this.group = rpc.watches().assign(keys, lifetime);
     }
 
     /** Completes when the member has registered the watch. */
@@ -97,12 +99,12 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     }
 
     private CompletableFuture<Watch> start() {
-        rpc.watches().add(this);
+        group.add(this);
         lifetime.whenComplete((done, failure) -> {
             if (failure != null) {
                 created.completeExceptionally(failure);
             }
-            rpc.watches().remove(this);
+            group.remove(this);
             for (Batch dropped = batches.poll(); dropped != null; dropped = batches.poll()) {
                 account(-dropped.bytes());
             }
@@ -111,8 +113,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
                 .schedule(
                         rpc.timeout(),
                         () -> created.completeExceptionally(new RejectedException(
-                                Reason.UNAVAILABLE,
-                                rpc.invoker().timeoutMessage() + rpc.watches().timeoutDetail())));
+                                Reason.UNAVAILABLE, rpc.invoker().timeoutMessage() + group.timeoutDetail())));
         created.whenComplete((watch, failure) -> {
             timeout.cancel(false);
             if (failure != null) {
@@ -238,6 +239,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
                 && flag.get()
                 && !isClosed()
                 && rpc.invoker().router().connectivity() == Connectivity.CONNECTED
+                && group.isTimely()
                 && (queuedBytes.get() == 0 || System.nanoTime() - queuedNanos < MAX_CURRENT_LAG_NANOS);
     }
 

@@ -9,8 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** Sends requests and converts their failures. Its futures complete on internal threads, which must never run application code. */
-record Rpc(
-        ClientRuntime runtime, Invoker invoker, Namespace namespace, WatchMultiplexer watches, LeaseRenewer renewer) {
+record Rpc(ClientRuntime runtime, Invoker invoker, Namespace namespace, WatchGroups watches, LeaseRenewer renewer) {
     /** A stream carries one token, so each login has its own streams. Views with another timeout or namespace share them. */
     static Rpc of(ClientRuntime runtime, Invoker invoker) {
         Invoker streams = invoker.withTimeout(Comparators.max(invoker.timeout(), ClientRuntime.DEFAULT_TIMEOUT));
@@ -18,7 +17,7 @@ record Rpc(
                 runtime,
                 invoker,
                 Namespace.NONE,
-                new WatchMultiplexer(runtime, streams),
+                new WatchGroups(runtime, streams),
                 new LeaseRenewer(runtime, streams, System::nanoTime));
     }
 
@@ -35,6 +34,7 @@ record Rpc(
                 result.completeExceptionally(Errors.of(CallException.from(failure), request));
             }
         });
+        CallerThread.clean();
         return result;
     }
 

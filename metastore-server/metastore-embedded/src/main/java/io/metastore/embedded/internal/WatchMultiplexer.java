@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps all watches of one login on one {@link WatchStream}, and moves them to a new stream after a failure. Its state, the
+ * Keeps a group of watches of one login on one {@link WatchStream}, and moves them to a new stream after a failure. Its state, the
  * stream and the watches' cursors are confined to a serial executor, which runs no application code.
  */
 final class WatchMultiplexer {
@@ -29,7 +29,9 @@ final class WatchMultiplexer {
     private static final Duration MIN_SILENCE = Duration.ofSeconds(20);
     private static final Duration PAUSE_STEP = Duration.ofMillis(50);
     private static final Duration MAX_PAUSE = Duration.ofMillis(500);
-    private static final int MAX_REJECTED_TOKENS = 5;
+    /** A login is costly for the member, so the pause grows further while it rejects fresh tokens. */
+    private static final Duration MAX_LOGIN_PAUSE = Duration.ofSeconds(5);
+
     private static final Set<Reason> FATAL = Set.of(Reason.UNAUTHENTICATED, Reason.PERMISSION_DENIED, Reason.CLOSED);
 
     private final ClientRuntime runtime;
@@ -39,17 +41,16 @@ final class WatchMultiplexer {
     /** The watches that belong on the stream. A watch is absent while its listener or a {@link HistoryCheck} holds it up. */
     private final Set<ResumingWatch> active = new LinkedHashSet<>();
 
-    private @Nullable WatchStream stream;
+    private volatile @Nullable WatchStream stream;
     private boolean reconnecting;
     private Duration pause = Duration.ZERO;
     private Duration maxSilence = MIN_SILENCE;
-    private int rejectedTokens;
     private volatile String timeoutDetail = "";
 
     WatchMultiplexer(ClientRuntime runtime, Invoker invoker) {
         this.runtime = runtime;
         this.invoker = invoker;
-        this.serial = MoreExecutors.newSequentialExecutor(runtime::runListener);
+        this.serial = MoreExecutors.newSequentialExecutor(runtime::runStreamTask);
         this.history = new HistoryCheck(invoker);
     }
 
@@ -77,6 +78,12 @@ final class WatchMultiplexer {
         return timeoutDetail;
     }
 
+    /** Whether the stream is known to deliver changes promptly. Thread-safe. */
+    boolean isTimely() {
+        WatchStream current = stream;
+        return current != null && current.isTimely();
+    }
+
     private void detach(ResumingWatch watch) {
         watch.onUnregistered();
         active.remove(watch);
@@ -100,8 +107,9 @@ final class WatchMultiplexer {
     }
 
     private void disconnect() {
-        if (stream != null) {
-            stream.cancel();
+        WatchStream old = stream;
+        if (old != null) {
+            old.cancel();
             stream = null;
             active.forEach(ResumingWatch::onUnregistered);
         }
@@ -127,7 +135,6 @@ final class WatchMultiplexer {
     }
 
     void onAccepted() {
-        rejectedTokens = 0;
         pause = Duration.ZERO;
         timeoutDetail = "";
     }
@@ -139,8 +146,7 @@ final class WatchMultiplexer {
     void onStreamFailure(CallException failure, boolean tokenWasStale) {
         disconnect();
         MetaStoreException error = Errors.ofRead(failure);
-        if (tokenWasStale ? ++rejectedTokens > MAX_REJECTED_TOKENS : FATAL.contains(error.reason())) {
-            rejectedTokens = 0;
+        if (!tokenWasStale && FATAL.contains(error.reason())) {
             List.copyOf(active).forEach(watch -> fail(watch, error));
             return;
         }
@@ -148,7 +154,7 @@ final class WatchMultiplexer {
             LOG.warn("watch stream failed, retrying error={}", error.getMessage());
         }
         timeoutDetail = ": " + error.getMessage();
-        pause = Comparators.min(pause.plus(PAUSE_STEP), MAX_PAUSE);
+        pause = Comparators.min(pause.plus(PAUSE_STEP), tokenWasStale ? MAX_LOGIN_PAUSE : MAX_PAUSE);
         reconnecting = true;
         runtime.schedule(pause, () -> serial.execute(this::connect));
     }

@@ -24,6 +24,8 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** One Watch call. It registers watches on a member, and routes the responses to them. */
 final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
@@ -31,6 +33,9 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
     private static final long FROM_NOW = 0;
     private static final int MAX_PENDING = 512;
     private static final Duration UPSTREAM_TIMEOUT = Duration.ofSeconds(5);
+    /** Allows for two progress requests that a member drops because a watch is briefly behind. */
+    private static final long MAX_PROGRESS_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private static final WatchRequest PROGRESS_REQUEST = WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
             .build();
@@ -50,6 +55,8 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
     private long progressRequests;
     private long progressResponses;
     private long activeNanos = System.nanoTime();
+    /** When the first progress request after the last response was sent; null if there is none. */
+    private volatile @Nullable Long unconfirmedNanos;
 
     private enum Peer {
         UNKNOWN,
@@ -122,6 +129,9 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
     void requestProgress() {
         if (peer == Peer.MEMBER) {
             progressRequests++;
+            if (unconfirmedNanos == null) {
+                unconfirmedNanos = System.nanoTime();
+            }
             send(PROGRESS_REQUEST);
         } else if (peer == Peer.PROXY && upstreamCheck.isDone() && !entries.isEmpty()) {
             checkUpstream(entries.keySet().iterator().next().keys());
@@ -141,6 +151,12 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
 
     private boolean expectsResponse() {
         return peer == Peer.MEMBER || !pending.isEmpty();
+    }
+
+    /** A backlog in the member delays progress responses, and one in the network delays probes too. Thread-safe. */
+    boolean isTimely() {
+        Long since = unconfirmedNanos;
+        return (since == null || System.nanoTime() - since < MAX_PROGRESS_WAIT_NANOS) && !isCongested();
     }
 
     Duration silence() {
@@ -225,6 +241,7 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
 
     private void onStreamProgress(ResponseHeader header) {
         progressResponses++;
+        unconfirmedNanos = null;
         owner.onAllSynced();
         for (Entry entry : registered.values()) {
             // In etcd a confirmation can overtake an earlier progress response, which says nothing about the new watch.

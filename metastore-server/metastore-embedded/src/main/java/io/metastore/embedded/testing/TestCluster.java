@@ -13,6 +13,7 @@ import io.metastore.embedded.internal.Join;
 import io.metastore.embedded.internal.LocalMember;
 import io.metastore.embedded.internal.LocalRouter;
 import io.metastore.embedded.internal.TempDirectory;
+import io.metastore.raft.internal.workaround.SharedThreads;
 import io.metastore.server.MemberControl;
 import io.metastore.server.bootstrap.StoreAdmin;
 import io.metastore.server.config.Flag;
@@ -165,7 +166,8 @@ public final class TestCluster implements AutoCloseable {
         TestMember leader = leader();
         TestMember added = newMember();
         added.moveTo(leader.partition());
-        LocalMember run = Join.start(leader.client(), flagsOf(added), unreachableFrom(added), true);
+        LocalMember run = Join.start(leader.client(), flagsOf(added), unreachableFrom(added), true)
+                .start(null);
         try {
             awaitStart(run.whenReady());
         } catch (RuntimeException failure) {
@@ -269,6 +271,8 @@ public final class TestCluster implements AutoCloseable {
         runtime.close();
         ports.forEach(ReservedPort::close);
         directory.close();
+        runtime.awaitTermination();
+        SharedThreads.releaseIdle();
     }
 
     private synchronized void bootstrap(int size) throws IOException {
@@ -309,7 +313,7 @@ public final class TestCluster implements AutoCloseable {
             throw new IllegalStateException("the cluster is closed");
         }
         requireMember(member);
-        return new LocalMember(flagsOf(member), unreachableFrom(member));
+        return new LocalMember(flagsOf(member), unreachableFrom(member)).start(null);
     }
 
     private Map<Flag, String> flagsOf(TestMember member) {

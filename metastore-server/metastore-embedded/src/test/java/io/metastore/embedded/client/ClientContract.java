@@ -1,5 +1,6 @@
 package io.metastore.embedded.client;
 
+import io.metastore.embedded.SecretScanner;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.parallel.Execution;
@@ -17,6 +18,7 @@ abstract class ClientContract {
     @AfterEach
     void closeBackend() throws Exception {
         backend.close();
+        SecretScanner.assertNothingFound();
     }
 
     @Nested

@@ -5,6 +5,7 @@ import static io.metastore.embedded.Checks.post;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.embedded.SecretScanner;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import java.time.Duration;
 import java.util.List;
@@ -179,5 +180,16 @@ abstract class KeyValueContract {
         assertThat(app.commit(list).getPrefix("")).extracting(KeyValue::key).containsExactly("b", "d");
         assertThatThrownBy(() -> app.commit(list).getPrefix("")).hasMessageContaining("did not read the prefix");
         assertThat(client.scan("")).extracting(KeyValue::key).containsExactly("app", "app/", "app/b", "app/d", "app0");
+    }
+
+    @Test
+    void transactionResultTellsAKeyFromAPrefix() {
+        client.put("p/1", SecretScanner.VALUE);
+
+        TxnResult ofKey = client.commit(Txn.of(Op.get("p/")));
+        TxnResult ofPrefix = client.commit(Txn.of(Op.getPrefix("p")));
+
+        assertThatThrownBy(() -> ofKey.getPrefix("p/")).hasMessageContaining("did not read the prefix p/");
+        assertThat(ofPrefix.getPrefix("p/")).map(KeyValue::value).containsExactly(SecretScanner.VALUE);
     }
 }

@@ -30,7 +30,7 @@ public final class Relay implements AutoCloseable {
 
     private final AtomicInteger accepted = new AtomicInteger();
     private final Duration delay;
-    private final double bytesPerSecond;
+    private volatile double bytesPerSecond;
 
     private record Chunk(byte[] bytes, long arrivalNanos) {}
 
@@ -53,6 +53,10 @@ public final class Relay implements AutoCloseable {
     /** Forwards new connections to another address. */
     void redirect(URI other) {
         target = other;
+    }
+
+    void limitTo(double bytesPerSecond) {
+        this.bytesPerSecond = bytesPerSecond;
     }
 
     public void muteNext() {

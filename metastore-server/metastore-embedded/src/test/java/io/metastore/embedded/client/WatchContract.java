@@ -5,6 +5,7 @@ import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.embedded.SecretScanner;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,10 +34,10 @@ abstract class WatchContract {
         client.put("a/0", "before");
         Watch watch = client.watchPrefix("a/", events::add);
         client.put("b", "outside");
-        long revision = client.put("a/1", "v");
+        long revision = client.put("a/1", SecretScanner.VALUE);
         client.delete("a/1");
 
-        assertThat(events.take().current().map(KeyValue::value)).contains("v");
+        assertThat(events.take().current().map(KeyValue::value)).contains(SecretScanner.VALUE);
         assertThat(events.take()).isEqualTo(new WatchEvent("a/1", revision + 1, Optional.empty()));
         watch.close();
         assertThat(watch.whenClosed().isDone()).isTrue();

@@ -9,6 +9,7 @@ import io.metastore.server.diagnostics.sampling.KeyUse.KeyOrRange;
 import io.metastore.server.grpc.kv.RequestSampler;
 import io.metastore.server.transport.CallOrigin;
 import io.netty.util.concurrent.FastThreadLocal;
+import io.netty.util.concurrent.FastThreadLocalThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -86,6 +87,9 @@ public final class Traffic implements RequestSampler {
     private final LongSupplier nanoTime;
     private final SampleSlots<Sample> slots = new SampleSlots<>(SLOTS);
     private final FastThreadLocal<Countdown> countdown;
+    /** For the threads of an embedding application, in which a thread-local would keep our class loader. Races only skew a gap. */
+    private final Countdown shared;
+
     private final Object counting = new Object();
 
     // Guarded by counting.
@@ -106,13 +110,14 @@ public final class Traffic implements RequestSampler {
                 return new Countdown(seeds.getAsLong());
             }
         };
+        this.shared = new Countdown(seeds.getAsLong());
         window = new Window(nanoTime.getAsLong());
         before = new Window(nanoTime.getAsLong());
     }
 
     @Override
     public boolean isDue() {
-        return countdown.get().hasExpired();
+        return (Thread.currentThread() instanceof FastThreadLocalThread ? countdown.get() : shared).hasExpired();
     }
 
     @Override

@@ -1,0 +1,56 @@
+package io.metastore.embedded.metrics;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tag;
+import java.lang.ref.Reference;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.DoubleSupplier;
+
+/**
+ * Publishes metrics in the application's Micrometer registry. Only this class needs {@code io.micrometer:micrometer-core}.
+ *
+ * <pre>{@code
+ * MetaStore.inMemory().metrics(MicrometerMetrics.of(registry)).start();
+ * }</pre>
+ */
+// The build copies this class into the jar without relocation. It can have no nested class, and use no relocated one.
+public final class MicrometerMetrics implements MetricsSink {
+    private final MeterRegistry registry;
+
+    private MicrometerMetrics(MeterRegistry registry) {
+        this.registry = registry;
+    }
+
+    public static MetricsSink of(MeterRegistry registry) {
+        return new MicrometerMetrics(Objects.requireNonNull(registry, "registry"));
+    }
+
+    @Override
+    public Runnable register(
+            Kind kind, String name, String description, Map<String, String> tags, DoubleSupplier value) {
+        List<Tag> converted = tags.entrySet().stream()
+                .map(tag -> Tag.of(tag.getKey(), tag.getValue()))
+                .toList();
+        Meter meter = kind == Kind.COUNTER
+                ? FunctionCounter.builder(name, value, DoubleSupplier::getAsDouble)
+                        .description(description)
+                        .tags(converted)
+                        .register(registry)
+                : Gauge.builder(name, value, DoubleSupplier::getAsDouble)
+                        .description(description)
+                        .tags(converted)
+                        .register(registry);
+        return () -> {
+            try {
+                registry.remove(meter);
+            } finally {
+                Reference.reachabilityFence(value); // Micrometer holds it weakly
+            }
+        };
+    }
+}

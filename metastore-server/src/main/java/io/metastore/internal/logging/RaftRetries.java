@@ -1,0 +1,45 @@
+package io.metastore.internal.logging;
+
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes the warnings and errors that jraft logs for every retry to an unreachable peer and for normal elections. The
+ * peer network logs each state change once, with its cause.
+ */
+public final class RaftRetries {
+    private static final List<String> ROUTINE = List.of(
+            "Fail to connect ",
+            "channel init failed",
+            "Fail to init sending channel",
+            "Fail to start replicator",
+            "Fail to add a replicator",
+            "Fail to add a learner replicator",
+            "Fail to check replicator connection",
+            "start the learner replicator failed",
+            "failure, try to send a probe request",
+            "reject term_unmatched AppendEntriesRequest",
+            "received invalid PreVoteResponse",
+            "received invalid RequestVoteResponse");
+    /** A failed RPC is routine only if the peer is disconnected or still starting, or its replicator was stopped. */
+    private static final List<String> ROUTINE_STATUSES = List.of(
+            "Check connection[",
+            "no connection to member",
+            "Raft has not started",
+            "not there yet", // the same status from an older release
+            "Peer id not found",
+            "state=Destroyed");
+
+    private RaftRetries() {}
+
+    public static boolean isRoutine(
+            String logger, boolean isError, String format, @Nullable Object @Nullable [] arguments) {
+        return logger.startsWith("com.alipay.sofa.jraft")
+                && (ROUTINE.stream().anyMatch(format::contains)
+                        // A new leader commits its configuration first, and can be stopped or deposed before that.
+                        || (format.startsWith("Fail to run ConfigurationChangeDone")
+                                && Arrays.toString(arguments).contains("Leader stepped down"))
+                        || (!isError && ROUTINE_STATUSES.stream().anyMatch(Arrays.toString(arguments)::contains)));
+    }
+}

@@ -22,10 +22,12 @@ import java.util.logging.LogManager;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Checks the packaged jar. The unit tests run before relocation. */
+@Isolated("reads the log of the whole JVM")
 class ShadedJarIT {
     @Test
     void containsNothingThatCanCollideWithTheHost() throws Exception {

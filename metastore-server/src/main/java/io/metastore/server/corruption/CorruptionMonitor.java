@@ -32,6 +32,7 @@ public final class CorruptionMonitor {
     private final Function<Command, CompletableFuture<?>> submit;
     private final AtomicLong lastChecked = new AtomicLong();
     // Confined to the maintenance thread.
+    private long lastErased;
     private CompletableFuture<?> states = CompletableFuture.completedFuture(null);
     private CompletableFuture<?> compactions = CompletableFuture.completedFuture(null);
 
@@ -62,10 +63,9 @@ public final class CorruptionMonitor {
      * Maintenance thread: starts a comparison of the compaction hashes, on the leader.
      */
     public void compareCompactions() {
+        state.store().compactor().hashAll();
         if (compactions.isDone()) {
-            compactions = ifLeader(
-                    "compactions",
-                    () -> compactions(state.store().compactionHashes().iterator()));
+            compactions = ifLeader("compactions", this::compactions);
         }
     }
 
@@ -89,19 +89,56 @@ public final class CorruptionMonitor {
                 .toList();
     }
 
+    /** All members hash at the same time, because a compaction between their hashes makes them incomparable. */
     private CompletableFuture<Void> states() {
-        return hashes.here(0).thenCompose(before -> hashes.of(others(), before.hashRevision())
-                .thenCompose(peerHashes -> applied()
-                        .thenCompose(all -> hashes.here(0))
-                        .thenAccept(after -> {
-                            Verdict verdict = Verdict.ofStates(self, before, after, peerHashes);
-                            LOG.info(
-                                    "finished peer corruption check revision={} complete={} accused={}",
-                                    before.hashRevision(),
-                                    verdict.complete(),
-                                    verdict.accused().size());
-                            reportCorruption(verdict, before, peerHashes);
-                        })));
+        long revision = state.store().currentRevision();
+        return hashes.here(revision)
+                .thenCombine(hashes.ofState(others(), revision, true), this::judgeStates)
+                .thenCompose(judged -> judged);
+    }
+
+    private CompletableFuture<Void> judgeStates(KvHash before, List<PeerHash> peerHashes) {
+        return applied().thenCompose(all -> againIfUnchanged(before)).thenAccept(after -> {
+            Verdict verdict = Verdict.ofStates(self, before, after, peerHashes);
+            LOG.info(
+                    "finished peer corruption check revision={} complete={} accused={}",
+                    before.hashRevision(),
+                    verdict.complete(),
+                    verdict.accused().size());
+            if (!verdict.complete()) {
+                logIncomplete("states", before, peerHashes);
+            }
+            reportCorruption(verdict, before, peerHashes);
+        });
+    }
+
+    /** A hash of other revisions would be compared with nothing, so only the revisions are read then. */
+    private CompletableFuture<KvHash> againIfUnchanged(KvHash before) {
+        KvHash now = new KvHash(
+                before.hash(), state.store().compactedRevision(), state.store().currentRevision());
+        return now.equals(before) ? hashes.here(before.hashRevision()) : CompletableFuture.completedFuture(now);
+    }
+
+    private static void logIncomplete(String checkName, KvHash localHash, List<PeerHash> peerHashes) {
+        LOG.warn(
+                "corruption check did not run on all members what={} mine={} others={}",
+                checkName,
+                localHash,
+                peerHashes);
+    }
+
+    private CompletableFuture<Void> compactions() {
+        long newest = state.store().compactedRevision();
+        boolean isNewlyErased =
+                newest > lastErased && state.store().compactor().erased(newest).isDone();
+        List<KvHash> stored = state.store().compactionHashes();
+        if (isNewlyErased) {
+            lastErased = newest;
+            if (stored.stream().noneMatch(hash -> hash.hashRevision() == newest)) {
+                LOG.warn("compaction hash check did not run: this member stored no hash revision={}", newest);
+            }
+        }
+        return compactions(stored.iterator());
     }
 
     /** Completes when this member has applied all entries committed so far. */
@@ -120,7 +157,7 @@ public final class CorruptionMonitor {
         if (localHash.hashRevision() <= lastChecked.get()) {
             return CompletableFuture.completedFuture(null);
         }
-        return hashes.of(others(), localHash.hashRevision()).thenCompose(peerHashes -> {
+        return hashes.ofCompaction(others(), localHash.hashRevision()).thenCompose(peerHashes -> {
             Verdict verdict = Verdict.ofCompaction(self, localHash, peerHashes);
             LOG.info(
                     "finished compaction hash check revision={} complete={} accused={}",
@@ -128,6 +165,7 @@ public final class CorruptionMonitor {
                     verdict.complete(),
                     verdict.accused().size());
             if (!verdict.complete()) {
+                logIncomplete("compactions", localHash, peerHashes);
                 return compactions(newestFirst);
             }
             if (verdict.accused().isEmpty()) {

@@ -1,6 +1,7 @@
 package io.metastore.server.corruption;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.peer.HashAnswer;
 import io.metastore.api.peer.HashQuery;
@@ -13,58 +14,127 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the local KV hash and fetches those of peers (etcd: server/etcdserver/corrupt.go,
- * getPeerHashKVs and hashKVHandler). Thread-safe; hashes are computed only on the {@code admin}
- * thread.
+ * Computes the local KV hash and fetches those of peers (etcd: server/etcdserver/corrupt.go, getPeerHashKVs and
+ * hashKVHandler). Thread-safe.
+ *
+ * <p>A hash can take minutes. The peer therefore responds with {@link #STILL_HASHING} well within the request timeout,
+ * and continues only while the caller repeats the request.
  */
 public final class PeerHashes {
+    /** The hash of a revision under the peer's compact revision. */
+    private static final String STATE_HASH = "StateHash";
+    /** The hash that a compaction has stored. */
+    private static final String COMPACTION_HASH = "CompactionHash";
+    /** Either of the two, within one request timeout. Older releases have only this method. */
     private static final String HASH_KV = "HashKV";
+
+    private static final String STILL_HASHING = "still hashing";
+    /** A peer that hashes more slowly than this has a stalled disk. */
+    private static final long MIN_BYTES_PER_SECOND = 1 << 20;
+
+    private static final long RETRY_MILLIS = 20;
+    /** No member has this ID. */
+    private static final long SELF = 0;
 
     private final StateMachine state;
     private final PeerNetwork peers;
-    private final Executor admin;
+    private final ScheduledExecutorService timer;
+    private final HashJobs jobs;
     private final Duration timeout;
 
     /**
      * Starts serving peers' hash requests.
-     * @param admin may block on disk I/O
+     * @param executor computes the hashes
      * @param timeout the timeout of a request to a peer
      */
-    public PeerHashes(StateMachine state, PeerNetwork peers, Executor admin, Duration timeout) {
+    public PeerHashes(StateMachine state, PeerNetwork peers, Executor executor, Duration timeout) {
         this.state = state;
         this.peers = peers;
-        this.admin = admin;
+        this.timer = peers.eventLoop().orElseThrow();
+        this.jobs = new HashJobs(this::hashState, executor, timer);
         this.timeout = timeout;
-        peers.handle(HASH_KV, (from, body, reply) -> handleRequest(body, reply));
+        peers.handle(STATE_HASH, (from, body, reply) -> parse(body, reply, at -> serveState(from, at, reply)));
+        peers.handle(COMPACTION_HASH, (from, body, reply) -> parse(body, reply, at -> serveCompaction(at, reply)));
+        peers.handle(HASH_KV, (from, body, reply) -> parse(body, reply, at -> serveOlderRelease(at, reply)));
     }
 
-    /** Computes the local hash. Fails as {@link StateMachine#hashKv} does, or if the admin thread is overloaded. */
+    /** Computes the local hash. Fails as {@link StateMachine#hashKv} does, or if the executor is overloaded. */
     CompletableFuture<KvHash> here(long revision) {
-        try {
-            return CompletableFuture.supplyAsync(() -> state.hashKv(revision), admin);
-        } catch (RejectedExecutionException full) {
-            return CompletableFuture.failedFuture(full);
-        }
+        HashJobs.Claim claim = jobs.claim(SELF, revision);
+        return claim.result().whenComplete((hash, failure) -> claim.release());
     }
 
-    /** Requests the hashes of the peers concurrently. The future never fails. */
-    CompletableFuture<List<PeerHash>> of(Collection<Long> members, long revision) {
-        byte[] query = HashQuery.newBuilder().setRevision(revision).build().toByteArray();
+    /**
+     * Requests the peers' hashes of a revision. The future never fails.
+     *
+     * @param awaitRevision whether to wait up to the request timeout for a peer to apply the revision
+     */
+    CompletableFuture<List<PeerHash>> ofState(Collection<Long> members, long revision, boolean awaitRevision) {
+        long now = System.nanoTime();
+        long lagDeadline = awaitRevision ? now + timeout.toNanos() : now;
+        long deadline = now
+                + timeout.multipliedBy(4)
+                        .plusSeconds(state.dbSizeInUse() / MIN_BYTES_PER_SECOND)
+                        .toNanos();
+        return ofAll(members, member -> poll(member, revision, lagDeadline, deadline));
+    }
+
+    /** Requests the hashes that the peers stored for a compaction. The future never fails. */
+    CompletableFuture<List<PeerHash>> ofCompaction(Collection<Long> members, long revision) {
+        return ofAll(members, member -> call(member, COMPACTION_HASH, revision));
+    }
+
+    private static CompletableFuture<List<PeerHash>> ofAll(
+            Collection<Long> members, LongFunction<CompletableFuture<byte[]>> request) {
         List<CompletableFuture<PeerHash>> responses = new ArrayList<>();
         for (long member : members) {
-            responses.add(peers.call(member, HASH_KV, query, timeout)
+            responses.add(request.apply(member)
                     .thenApply(body -> read(member, body))
                     .exceptionally(failure -> silent(member, failure)));
         }
         return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
                 .thenApply(
                         all -> responses.stream().map(CompletableFuture::join).toList());
+    }
+
+    private CompletableFuture<byte[]> poll(long member, long revision, long lagDeadline, long deadline) {
+        return call(member, STATE_HASH, revision).exceptionallyCompose(failure -> {
+            long now = System.nanoTime();
+            boolean repeats = causeOf(failure) instanceof PeerException known
+                    && ((STILL_HASHING.equals(known.getMessage()) && deadline - now > 0)
+                            || (known.etcdError() == EtcdError.FUTURE_REVISION && lagDeadline - now > 0));
+            if (!repeats) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            CompletableFuture<Boolean> paused = new CompletableFuture<>();
+            var unused = timer.schedule(() -> paused.complete(true), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            return paused.thenCompose(done -> poll(member, revision, lagDeadline, deadline));
+        });
+    }
+
+    /** An older release rejects an unknown method at once, with an error that has no kind of its own. */
+    private CompletableFuture<byte[]> call(long member, String method, long revision) {
+        byte[] query = HashQuery.newBuilder().setRevision(revision).build().toByteArray();
+        long start = System.nanoTime();
+        return peers.call(member, method, query, timeout).exceptionallyCompose(failure -> {
+            boolean rejected = causeOf(failure) instanceof PeerException known
+                    && known.kind() == PeerException.Kind.UNKNOWN
+                    && System.nanoTime() - start < timeout.toNanos() / 2;
+            return rejected ? peers.call(member, HASH_KV, query, timeout) : CompletableFuture.failedFuture(failure);
+        });
     }
 
     /** Waits until the peer is connected or proves unreachable for now. */
@@ -85,43 +155,99 @@ public final class PeerHashes {
     }
 
     private static PeerHash silent(long member, Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause = causeOf(failure);
         return new PeerHash.Silent(
                 member,
                 cause instanceof PeerException known ? known.etcdError() : null,
                 String.valueOf(cause.getMessage()));
     }
 
-    private void handleRequest(byte[] body, PeerTransport.Reply reply) {
-        long revision;
+    private static Throwable causeOf(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof CompletionException && cause != null ? cause : failure;
+    }
+
+    private static void parse(byte[] body, PeerTransport.Reply reply, LongConsumer handler) {
         try {
-            revision = HashQuery.parseFrom(body).getRevision();
+            handler.accept(HashQuery.parseFrom(body).getRevision());
         } catch (InvalidProtocolBufferException malformed) {
             reply.failed(malformed);
-            return;
-        }
-        try {
-            admin.execute(() -> hash(revision, reply));
-        } catch (RejectedExecutionException full) {
-            reply.failed(new PeerException(PeerException.Kind.BUSY, "too many requests"));
         }
     }
 
-    private void hash(long revision, PeerTransport.Reply reply) {
-        try {
-            KvHash hash = state.hashKv(revision);
-            reply.answered(HashAnswer.newBuilder()
-                    .setHash(hash.hash())
-                    .setCompactRevision(hash.compactRevision())
-                    .setCurrentRevision(state.store().currentRevision())
-                    .build()
-                    .toByteArray());
-        } catch (EtcdException known) {
-            reply.failed(new PeerException(
-                    PeerException.Kind.ETCD_ERROR, known.error().name()));
-        } catch (RuntimeException failure) {
-            reply.failed(failure);
+    private void serveState(long member, long revision, PeerTransport.Reply reply) {
+        HashJobs.Claim claim = jobs.claim(member, revision);
+        claim.releaseAfter(timeout);
+        CompletableFuture<KvHash> response = claim.result();
+        var timing = timer.schedule(
+                () -> response.completeExceptionally(new PeerException(PeerException.Kind.BUSY, STILL_HASHING)),
+                timeout.toNanos() / 4,
+                TimeUnit.NANOSECONDS);
+        var unused = response.whenComplete((hash, failure) -> {
+            timing.cancel(false);
+            if (!(failure instanceof PeerException)) {
+                claim.release();
+            }
+            respond(hash, failure, reply);
+        });
+    }
+
+    private void serveCompaction(long revision, PeerTransport.Reply reply) {
+        // As in etcd, only the leader needs the feature gate.
+        state.store().compactor().hashAll();
+        stored(revision)
+                .ifPresentOrElse(
+                        hash -> respond(hash, null, reply),
+                        () -> reply.failed(new PeerException(PeerException.Kind.BUSY, "no hash is stored")));
+    }
+
+    private void serveOlderRelease(long revision, PeerTransport.Reply reply) {
+        CompletableFuture<KvHash> result = jobs.start(() -> state.hashKv(revision));
+        var timing = timer.schedule(() -> result.cancel(false), timeout.toNanos(), TimeUnit.NANOSECONDS);
+        var unused = result.whenComplete((hash, failure) -> {
+            timing.cancel(false);
+            respond(hash, failure, reply);
+        });
+    }
+
+    private Optional<KvHash> stored(long revision) {
+        return state.store().compactionHashes().stream()
+                .filter(hash -> hash.hashRevision() == revision)
+                .findAny();
+    }
+
+    /** Ignores a stored hash, which a member that has restarted would not have. */
+    private KvHash hashState(long revision) {
+        if (stored(revision).isEmpty()) {
+            return state.hashKv(revision);
         }
+        long compacted = state.store().compactedRevision();
+        return new KvHash(state.store().hashKv(revision, compacted), compacted, revision);
+    }
+
+    private void respond(@Nullable KvHash hash, @Nullable Throwable failure, PeerTransport.Reply reply) {
+        if (hash == null) {
+            reply.failed(errorOf(causeOf(Objects.requireNonNull(failure))));
+            return;
+        }
+        reply.answered(HashAnswer.newBuilder()
+                .setHash(hash.hash())
+                .setCompactRevision(hash.compactRevision())
+                .setCurrentRevision(state.store().currentRevision())
+                .build()
+                .toByteArray());
+    }
+
+    private static PeerException errorOf(Throwable cause) {
+        if (cause instanceof PeerException known) {
+            return known;
+        }
+        if (cause instanceof EtcdException known) {
+            return new PeerException(
+                    PeerException.Kind.ETCD_ERROR, known.error().name());
+        }
+        return cause instanceof RejectedExecutionException
+                ? new PeerException(PeerException.Kind.BUSY, "too many requests")
+                : new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(cause.getMessage()));
     }
 }

@@ -24,7 +24,8 @@ record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
      * Compares state hashes and reports only the first member that differs (etcd: corrupt.go, PeriodicCheck).
      *
      * @param before the leader's hash, at the revision that it requested from its peers
-     * @param after the leader's hash after it has applied every entry that its peers could have applied
+     * @param after the leader's revisions after it has applied every entry that its peers could have applied, with a
+     *     second hash if they are those of {@code before}
      */
     static Verdict ofStates(long self, KvHash before, KvHash after, List<PeerHash> others) {
         if (before.hashRevision() == after.hashRevision()
@@ -42,6 +43,7 @@ record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
             if (mismatch.isPresent()) {
                 return against(reported.member(), mismatch.get());
             }
+            all &= reported.compactRevision() == before.compactRevision();
         }
         return new Verdict(new TreeSet<>(), all, "");
     }

@@ -285,6 +285,7 @@ public final class Services {
                 parts.gate(),
                 parts.pools().readers(),
                 parts.pools().admin(),
+                parts.pools().admin(),
                 parts.pools().defrag(),
                 parts.headers(),
                 parts.access(),

@@ -76,6 +76,12 @@ class VerdictTest {
     }
 
     @Test
+    void stateCheckIsIncompleteIfAFollowerHasAnotherCompactRevision() {
+        assertThat(ofStates(reported(2, 100)).complete()).isTrue();
+        assertThat(ofStates(new PeerHash.Told(2, 200, 8, 20)).complete()).isFalse();
+    }
+
+    @Test
     void followerAheadOfTheLeaderIsReportedCorrupt() {
         assertThat(ofStates(new PeerHash.Told(2, 100, 5, 26)).accused()).containsExactly(2L);
         assertThat(ofStates(new PeerHash.Told(2, 100, 9, 20)).accused()).containsExactly(2L);

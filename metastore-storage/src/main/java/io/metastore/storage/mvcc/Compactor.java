@@ -4,15 +4,14 @@ import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.mvcc.internal.compaction.Erasure;
 import io.metastore.storage.mvcc.internal.compaction.Erasure.Job;
 import io.metastore.storage.mvcc.internal.compaction.Hashes;
-import io.metastore.storage.mvcc.internal.compaction.KvHasher;
 import io.metastore.storage.mvcc.internal.record.Meta;
-import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import io.metastore.storage.mvcc.internal.txn.StoreState;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -26,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Compactor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
-    /** How long close waits for a running slice or hash. */
+    /** How long close waits for a running slice. */
     private static final long CLOSE_MILLIS = 30_000;
     /**
      * Erasing this many records triggers a flush. The engine drops deleted records only from files, and until then
@@ -36,9 +35,13 @@ public final class Compactor implements AutoCloseable {
 
     private static final long STOP_CHECK_MILLIS = 100;
 
+    /** A compaction's hash reads the whole store, so a larger store computes it only for a corruption check. */
+    private static final long MAX_ALWAYS_HASHED_BYTES = 16 << 20;
+
     private final StoreState store;
     private final Hashes hashes;
     private volatile CompactionObserver observer = CompactionObserver.NONE;
+    private volatile boolean hashesAll;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     // Guarded by lock.
@@ -59,6 +62,15 @@ public final class Compactor implements AutoCloseable {
      */
     public void observe(CompactionObserver newObserver) {
         observer = newObserver;
+    }
+
+    /** Makes later compactions store their hash at any size of the store. Each then reads the whole store. */
+    public void hashAll() {
+        hashesAll = true;
+    }
+
+    boolean hashesAll() {
+        return hashesAll;
     }
 
     /** Starts the thread. Without it nothing is erased. */
@@ -181,7 +193,12 @@ public final class Compactor implements AutoCloseable {
         if (!isNext(job)) {
             return true; // a snapshot restore made the job obsolete
         }
-        KvHash hash = job.hashed() ? hashBefore(job) : null;
+        KvHash hash;
+        try {
+            hash = needsHash(job) ? hashes.hashCompaction(job, () -> isObsolete(job)) : null;
+        } catch (CancellationException obsolete) {
+            return false;
+        }
         if (!awaitReads(job)) {
             return false;
         }
@@ -222,10 +239,19 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /** Computes the compaction's hash, which needs the records that are about to be erased. */
-    private KvHash hashBefore(Job job) {
-        KvHasher hasher = new KvHasher(ReadTxn.begin(store), job.from(), job.to());
-        return new KvHash(hasher.hashCompaction(), job.from(), job.to());
+    /** A large store skips the hash if the next compaction is already waiting, so that erasing cannot fall behind. */
+    private boolean needsHash(Job job) {
+        boolean isSmall = store.size().inUse() <= MAX_ALWAYS_HASHED_BYTES;
+        return job.hashed() && (isSmall || (hashesAll && store.compactedRevision() == job.to()));
+    }
+
+    private boolean isObsolete(Job job) {
+        lock.lock();
+        try {
+            return closed || !isNext(job);
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Waits for the long reads that began before the compaction. Returns false if the job must stop. */

@@ -421,7 +421,8 @@ public final class WriteTxn implements ReadView {
             throw new EtcdException(EtcdError.FUTURE_REVISION);
         }
         long toHash = liveKeys + revision - Math.max(0, compactMark);
-        scheduleCompaction(revision, toHash <= store.config().hashedRecords());
+        scheduleCompaction(
+                revision, compactor.hashesAll() || toHash <= store.config().hashedRecords());
     }
 
     private void scheduleCompaction(long revision, boolean hashed) {

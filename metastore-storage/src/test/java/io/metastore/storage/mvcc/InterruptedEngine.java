@@ -62,7 +62,23 @@ final class InterruptedEngine implements KvEngine {
 
     @Override
     public EngineSnapshot snapshot() {
-        return delegate.snapshot();
+        EngineSnapshot snapshot = delegate.snapshot();
+        return new EngineSnapshot() {
+            @Override
+            public byte @Nullable [] get(Bucket bucket, byte[] key) {
+                return snapshot.get(bucket, key);
+            }
+
+            @Override
+            public Cursor cursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
+                return observed(bucket, snapshot.cursor(bucket, from, to));
+            }
+
+            @Override
+            public void close() {
+                snapshot.close();
+            }
+        };
     }
 
     @Override

@@ -48,6 +48,7 @@ import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 
@@ -59,6 +60,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private final ReadGate gate;
     private final Executor readers;
     private final Executor admin;
+    private final Executor hashes;
     private final Executor defrag;
     private final ResponseHeaders headers;
     private final Access access;
@@ -72,6 +74,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             ReadGate gate,
             Executor readers,
             Executor admin,
+            Executor hashes,
             Executor defrag,
             ResponseHeaders headers,
             Access access,
@@ -84,6 +87,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         this.gate = gate;
         this.readers = readers;
         this.admin = admin;
+        this.hashes = hashes;
         this.defrag = defrag;
         this.headers = headers;
         this.access = access;
@@ -224,7 +228,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     @Override
     public void hash(HashRequest request, StreamObserver<HashResponse> client) {
-        runOn(admin, client, () -> {
+        hashUntilCancelled(client, () -> {
             client.onNext(HashResponse.newBuilder()
                     .setHeader(headers.at(state.store().currentRevision()))
                     .setHash(state.hash())
@@ -235,7 +239,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     @Override
     public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> client) {
-        runOn(admin, client, () -> {
+        hashUntilCancelled(client, () -> {
             KvHash hash = state.hashKv(request.getRevision());
             client.onNext(HashKVResponse.newBuilder()
                     .setHeader(headers.at(state.store().currentRevision()))
@@ -271,6 +275,23 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     @Override
     public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> client) {
         downgrades.answer(request).whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    }
+
+    /** Interrupts the hash, or skips it if it is still queued, when the client cancels or its deadline passes. */
+    private void hashUntilCancelled(StreamObserver<?> client, Runnable hash) {
+        Executor cancellable = work -> {
+            FutureTask<Void> task = new FutureTask<>(work, null) {
+                @Override
+                protected void setException(Throwable failure) {
+                    super.setException(failure);
+                    Thread thread = Thread.currentThread();
+                    thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
+                }
+            };
+            ((ServerCallStreamObserver<?>) client).setOnCancelHandler(() -> task.cancel(true));
+            hashes.execute(task);
+        };
+        runOn(cancellable, client, hash);
     }
 
     private static void runOn(Executor pool, StreamObserver<?> client, Runnable work) {

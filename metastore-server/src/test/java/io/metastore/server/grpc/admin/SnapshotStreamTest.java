@@ -151,7 +151,6 @@ class SnapshotStreamTest {
         assertThat(begun.await(30, TimeUnit.SECONDS)).isTrue();
 
         put("meanwhile");
-        // HashKV runs on the thread that also produces snapshots.
         assertThat(maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHashRevision())
                 .isEqualTo(KEYS + 2);
         long bytes = 0;

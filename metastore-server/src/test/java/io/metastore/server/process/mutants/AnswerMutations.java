@@ -10,6 +10,7 @@ import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.mvcc.WriteTxn;
 import io.metastore.storage.state.Outcome;
+import java.util.Arrays;
 import net.bytebuddy.asm.Advice;
 
 /** Defects that corrupt responses but leave the state correct. Public for the code injected into the server. */
@@ -107,8 +108,8 @@ public final class AnswerMutations {
         private LeaseNotHashed() {}
 
         @Advice.OnMethodEnter
-        static void enter(@Advice.Argument(value = 2, readOnly = false) byte[] stored) {
-            stored = withoutLease(stored);
+        static void enter(@Advice.Argument(value = 1, readOnly = false) byte[] stored, @Advice.Argument(3) int end) {
+            stored = withoutLease(Arrays.copyOf(stored, end));
         }
     }
 }

@@ -101,7 +101,7 @@ public enum Mutant {
             CompactionMutations.TooFar.class),
     HASH_LACKS_LEASES(
             "HashKV ignores the lease IDs of keys",
-            method("io.metastore.storage.mvcc.internal.compaction.KvHasher", "update", 3),
+            method("io.metastore.storage.mvcc.internal.compaction.KvHasher", "update", 4),
             AnswerMutations.LeaseNotHashed.class),
     SNAPSHOT_NO_LEASES(
             "a member loses all leases when it installs a snapshot",

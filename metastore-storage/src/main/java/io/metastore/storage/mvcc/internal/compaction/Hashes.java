@@ -1,16 +1,23 @@
 package io.metastore.storage.mvcc.internal.compaction;
 
+import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import io.metastore.storage.mvcc.internal.txn.StoreState;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Computes KV hashes on demand, and caches those of recent compactions, which were computed before
  * erasing. Thread-safe.
+ *
+ * <p>A hash reads an engine snapshot, so compactions neither wait for it nor restart it. It throws {@link
+ * CancellationException} if its thread is interrupted.
  */
 public final class Hashes {
     private static final int KEPT = 10;
@@ -33,32 +40,68 @@ public final class Hashes {
         if (kept != null) {
             return kept;
         }
-        return ReadTxn.run(store, txn -> {
+        return inSnapshot((txn, snapshot) -> {
             long at = revision == 0 ? txn.revision() : revision;
             if (at > 0) {
                 txn.requireReadable(at);
             }
-            return new KvHash(hasher(txn, at).hashLive(), txn.compactedRevision(), at);
+            long compacted = txn.compactedRevision();
+            return new KvHash(hasher(snapshot, compacted, at, () -> false).hashLive(), compacted, at);
         });
     }
 
     /** Computes the hash under another compact revision, which must not be below the store's. */
     public int hashKv(long revision, long compactRevision) {
-        return ReadTxn.run(store, txn -> {
+        return inSnapshot((txn, snapshot) -> {
             txn.requireReadable(revision);
             txn.requireReadable(compactRevision);
-            return new KvHasher(txn, compactRevision, revision).hashLive();
+            return hasher(snapshot, compactRevision, revision, () -> false).hashLive();
         });
     }
 
     /** Hashes all replicated buckets at the current revision. */
     public int hashState() {
-        return ReadTxn.run(store, txn -> hasher(txn, txn.revision()).hashState(store.rows()));
+        return inSnapshot((txn, snapshot) -> hasher(snapshot, txn.compactedRevision(), txn.revision(), () -> false)
+                .hashState());
     }
 
-    private KvHasher hasher(ReadTxn txn, long revision) {
-        txn.dependOn(txn.compactedRevision()); // any compaction changes the hash
-        return new KvHasher(txn, txn.compactedRevision(), revision);
+    /**
+     * Computes the hash of a compaction that has not erased anything yet.
+     *
+     * @throws CancellationException once {@code obsolete} is true
+     */
+    public KvHash hashCompaction(Erasure.Job job, BooleanSupplier obsolete) {
+        return inSnapshot((txn, snapshot) ->
+                new KvHash(hasher(snapshot, job.from(), job.to(), obsolete).hashCompaction(), job.from(), job.to()));
+    }
+
+    /** Runs the hash on a snapshot that has all history of the transaction. Only a restore repeats the hash. */
+    private <T> T inSnapshot(BiFunction<ReadTxn, EngineSnapshot, T> hash) {
+        while (true) {
+            ReadTxn txn = ReadTxn.begin(store);
+            try (EngineSnapshot snapshot = store.rows().snapshot()) {
+                // A compaction publishes its revision before it erases.
+                if (store.compactedRevision() == txn.compactedRevision()) {
+                    T result = hash.apply(txn, snapshot);
+                    if (!txn.isReplaced()) {
+                        return result;
+                    }
+                }
+            } catch (RuntimeException failure) {
+                if (failure instanceof CancellationException || !txn.isReplaced()) {
+                    throw failure;
+                }
+            }
+        }
+    }
+
+    private KvHasher hasher(EngineSnapshot snapshot, long compacted, long revision, BooleanSupplier obsolete) {
+        return new KvHasher(snapshot, compacted, revision, store.config().cacheBytes(), () -> {
+            if (Thread.currentThread().isInterrupted() || obsolete.getAsBoolean()) {
+                throw new CancellationException("the hash was cancelled");
+            }
+            store.abortIfRestorePending();
+        });
     }
 
     public void put(KvHash hash) {

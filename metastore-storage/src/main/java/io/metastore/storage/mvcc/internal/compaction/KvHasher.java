@@ -2,169 +2,143 @@ package io.metastore.storage.mvcc.internal.compaction;
 
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
-import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.EngineSnapshot;
+import io.metastore.storage.mvcc.CompactionMarks;
+import io.metastore.storage.mvcc.HistoryWalk;
 import io.metastore.storage.mvcc.Key;
-import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.RevisionBump;
-import io.metastore.storage.mvcc.internal.record.HistoryCursor;
+import io.metastore.storage.mvcc.internal.record.KeyValues;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
-import io.metastore.storage.mvcc.internal.txn.CommittedRows;
-import io.metastore.storage.mvcc.internal.txn.PublishedView;
-import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.zip.CRC32C;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hash that etcd members compare: CRC-32C over {@code "key"} and each record up to a revision.
- * At or below the compact revision it includes only the records that a compaction to that revision
- * keeps.
- * <p>Hashing is slow and a snapshot restore waits for all readers, so it stops early if a restore
- * is pending. The result must then be discarded.
+ * The hash that etcd members compare: CRC-32C over {@code "key"} and each record up to a revision. At or below the compact
+ * revision it includes only the records that a compaction to the hashed revision keeps.
+ *
+ * <p>The records above the compact revision name the older ones that they supersede, so they are hashed first. Each
+ * record is read once, unless it awaits erasing or the superseded revisions exceed the memory limit.
  */
-public final class KvHasher {
+final class KvHasher {
     private static final byte[] SEED = "key".getBytes(StandardCharsets.US_ASCII);
     private static final int MIN_SET_BYTES = 64 << 10;
+    /** Closing the engine waits for open cursors, and an open cursor pins files. */
+    private static final int BYTES_PER_CURSOR = 16 << 20;
 
-    private final ReadTxn txn;
+    private final EngineSnapshot snapshot;
     private final long compacted;
     private final long revision;
+    private final long maxSetBytes;
+    private final Runnable checkAbort;
+    private final long bump;
+    /** No record below this revision supersedes one that is still stored. */
+    private final long firstSuperseding;
 
-    private final CRC32C crc = new CRC32C();
-    /** The {@link RevisionBump}, until its record is hashed. */
-    private long pendingBump;
+    /** The live keys at the revision, once all records are hashed. */
+    private long liveKeys;
 
-    public KvHasher(ReadTxn txn, long compacted, long revision) {
-        this.txn = txn;
-
+    /** @param checkAbort runs before each record, and throws to stop the hash */
+    KvHasher(EngineSnapshot snapshot, long compacted, long revision, long maxSetBytes, Runnable checkAbort) {
+        this.snapshot = snapshot;
         this.compacted = compacted;
         this.revision = revision;
+        this.maxSetBytes = Math.max(MIN_SET_BYTES, maxSetBytes);
+        this.checkAbort = checkAbort;
+        this.bump = RevisionBump.read(snapshot);
+        this.firstSuperseding = Math.max(0, CompactionMarks.read(snapshot).finished());
     }
 
     /** The HashKV of the revision under the compact revision. */
     int hashLive() {
-        return hash(liveKeys() > keysPutAgain());
+        int hash = hash(revision);
+        return keepsAllOrBump() || liveKeys > keysPutAgain() ? hash : hashWithoutKeepSet();
     }
 
-    /** Computes the hash that a compaction caches before it erases. It uses the previous compact revision. */
-    public int hashCompaction() {
-        return hash(hasTombstoneAtRevision() || liveKeys() > 0);
+    /** The hash that a compaction caches before it erases. It uses the previous compact revision. */
+    int hashCompaction() {
+        int hash = hash(revision);
+        return keepsAllOrBump() || liveKeys > 0 || hasTombstoneAtRevision() ? hash : hashWithoutKeepSet();
     }
 
     /** Hashes all replicated buckets. The result does not depend on the progress of compaction. */
-    public int hashState(CommittedRows rows) {
-        hash(true);
-        try (EngineSnapshot snapshot = rows.snapshot()) {
-            return hashOtherBuckets(snapshot);
-        }
-    }
-
-    private int hashOtherBuckets(EngineReader engine) {
+    int hashState() {
+        CrcPart others = new CrcPart();
         for (Bucket bucket : new Bucket[] {Bucket.LEASE, Bucket.LEASE_KEY, Bucket.AUTH, Bucket.MEMBER, Bucket.ALARM}) {
-            crc.update(bucket.name().getBytes(StandardCharsets.US_ASCII));
-            try (Cursor cursor = engine.cursor(bucket, null, null)) {
+            others.update(bucket.name().getBytes(StandardCharsets.US_ASCII));
+            try (Cursor cursor = snapshot.cursor(bucket, null, null)) {
                 while (cursor.next()) {
-                    crc.update(cursor.key());
-                    crc.update(cursor.value());
+                    checkAbort.run();
+                    others.update(cursor.key());
+                    others.update(cursor.value());
                 }
             }
         }
-        return (int) crc.getValue();
+        return others.after(hash(revision));
+    }
+
+    /** Whether the number of live keys is irrelevant: nothing is compacted, or etcd's keep set has the bump's record. */
+    private boolean keepsAllOrBump() {
+        return compacted < 0 || bump != RevisionBump.NONE;
     }
 
     /**
-     * @param keepsAny false if etcd's keep set would be empty, in which case etcd hashes all stored records. This
-     *     method then hashes the records that the last compaction leaves, even if it is still erasing, so that members
-     *     with equal content report equal hashes
+     * With an empty keep set, etcd hashes all stored records. This method hashes the records that the last compaction
+     * leaves, even if it is still erasing, so that members with equal content report equal hashes.
      */
-    private int hash(boolean keepsAny) {
-        crc.update(SEED);
-        pendingBump = txn.history().bumpRevision();
-        long keptAt = keepsAny || pendingBump != RevisionBump.NONE ? revision : compacted;
-        // The superseded records may not fit the heap. They are then found for one window of revisions at a time.
-        long from = 0;
-        long width = compacted + 1;
-        while (from <= compacted && !txn.isReplaced()) {
-            long to = from + Math.min(compacted - from, width - 1);
-            RevisionSet superseded = supersededIn(from, to, keptAt);
+    private int hashWithoutKeepSet() {
+        return hash(compacted);
+    }
+
+    /** @param keptAt omits the compacted records that changes up to this revision supersede */
+    private int hash(long keptAt) {
+        liveKeys = 0;
+        Window window = new Window(0, compacted, keptAt);
+        window.scan(Math.min(compacted, keptAt));
+        Part recent = new Part(compacted + 1, revision);
+        walk(compacted + 1, revision, (walk, record) -> {
+            window.note(record);
+            recent.add(walk, record);
+            boolean replacesRecentPut = record.supersedes()
+                    && record.kind() != RecordHeader.Kind.CREATION
+                    && record.supersededMain() > compacted;
+            liveKeys -= replacesRecentPut ? 1 : 0;
+        });
+        CrcPart seed = new CrcPart();
+        seed.update(SEED);
+        return recent.after(hashCompacted(window, keptAt).after(seed.after(0)));
+    }
+
+    /** The superseded records may not fit the heap. They are then found for one window of revisions at a time. */
+    private Part hashCompacted(Window whole, long keptAt) {
+        Part part = new Part(0, Math.min(compacted, revision));
+        Window window = whole;
+        while (true) {
+            RevisionSet superseded = window.superseded;
+            long from = window.from;
+            long width = window.to - from + 1;
             if (superseded == null) {
-                width = (to - from + 1) / 2;
+                width /= 2;
             } else {
-                hashRecords(from, Math.min(to, revision), superseded);
-                from = to + 1;
-                if (superseded.bytes() < maxSetBytes() / 2) {
-                    width += Math.min(width, compacted - to);
-                }
-            }
-        }
-        hashRecords(from, revision, new RevisionSet());
-        hashBumpUpTo(revision);
-        return (int) crc.getValue();
-    }
-
-    private void hashBumpUpTo(long main) {
-        if (pendingBump != RevisionBump.NONE && pendingBump <= main) {
-            crc.update(RevisionBump.revisionKey(pendingBump));
-            pendingBump = RevisionBump.NONE;
-        }
-    }
-
-    private void hashRecords(long from, long to, RevisionSet superseded) {
-        if (from > to) {
-            return;
-        }
-        try (HistoryCursor cursor = txn.history().walk(from, 0, to)) {
-            while (advance(cursor)) {
-                byte[] stored = cursor.stored();
-                RecordHeader record = RecordHeader.decode(stored, stored.length);
-                hashBumpUpTo(record.main());
-                boolean isErasable = record.main() <= compacted
-                        && (record.tombstone() || superseded.contains(record.main(), record.sub()));
-                if (!isErasable) {
-                    update(cursor.revisionKey(), record, stored);
-                }
-            }
-        }
-    }
-
-    /** The records of a window that changes up to {@code upTo} supersede; null if the window must be narrowed. */
-    private @Nullable RevisionSet supersededIn(long from, long to, long upTo) {
-        RevisionSet superseded = new RevisionSet();
-        try (HistoryCursor cursor = txn.history().walk(from, 0, upTo)) {
-            while (advance(cursor)) {
-                RecordHeader record = cursor.record();
-                if (record.supersedes() && record.supersededMain() >= from && record.supersededMain() <= to) {
-                    superseded.add(record.supersededMain(), record.supersededSub());
-                    if (from < to && superseded.bytes() > maxSetBytes()) {
-                        return null;
+                walk(from, Math.min(window.to, revision), (walk, record) -> {
+                    if (!record.tombstone() && !superseded.contains(record.main(), record.sub())) {
+                        part.add(walk, record);
                     }
+                });
+                if (window.to == compacted) {
+                    return part;
+                }
+                from = window.to + 1;
+                if (superseded.bytes() < maxSetBytes / 2) {
+                    width += Math.min(width, compacted - window.to);
                 }
             }
-        }
-        return superseded;
-    }
-
-    private boolean advance(HistoryCursor cursor) {
-        return cursor.next() && !txn.isReplaced();
-    }
-
-    private long maxSetBytes() {
-        return Math.max(MIN_SET_BYTES, txn.config().cacheBytes());
-    }
-
-    private long liveKeys() {
-        try {
-            return new PublishedView(txn, revision).count(KeyRange.ALL);
-        } catch (IllegalStateException aborted) {
-            if (!txn.isReplaced()) {
-                throw aborted;
-            }
-            return 0; // A snapshot restore has begun, so the caller discards the hash.
+            window = new Window(from, from + Math.min(compacted - from, width - 1), keptAt);
+            window.scan(keptAt);
         }
     }
 
@@ -175,47 +149,114 @@ public final class KvHasher {
     private int keysPutAgain() {
         // Collect the puts first: a request has few puts, but may delete millions of keys.
         Map<Key, Long> subOfPut = new HashMap<>();
-        try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
-            while (advance(cursor)) {
-                if (!cursor.record().tombstone()) {
-                    subOfPut.put(cursor.change().key(), cursor.sub());
-                }
+        walk(revision, revision, (walk, record) -> {
+            if (!record.tombstone()) {
+                subOfPut.put(keyOf(walk), record.sub());
             }
-        }
+        });
         Set<Key> again = new HashSet<>();
-        try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
-            while (advance(cursor)) {
-                if (cursor.record().tombstone()) {
-                    Key key = cursor.change().key();
-                    if (subOfPut.getOrDefault(key, -1L) > cursor.sub()) {
-                        again.add(key);
-                    } else {
-                        again.remove(key);
-                    }
+        walk(revision, revision, (walk, record) -> {
+            if (record.tombstone()) {
+                Key key = keyOf(walk);
+                if (subOfPut.getOrDefault(key, -1L) > record.sub()) {
+                    again.add(key);
+                } else {
+                    again.remove(key);
                 }
             }
-        }
+        });
         return again.size();
     }
 
+    private static Key keyOf(HistoryWalk walk) {
+        return KeyValues.key(walk.stored(), walk.keyValueStart());
+    }
+
     private boolean hasTombstoneAtRevision() {
-        try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
-            while (cursor.next()) {
-                if (cursor.record().tombstone()) {
-                    return true;
+        boolean[] found = {false};
+        walk(revision, revision, (walk, record) -> found[0] |= record.tombstone());
+        return found[0];
+    }
+
+    /** Visits the records from one main revision to another, both inclusive. */
+    private void walk(long from, long to, BiConsumer<HistoryWalk, RecordHeader> visitor) {
+        if (from > to || to < 0) {
+            return;
+        }
+        try (HistoryWalk walk = new HistoryWalk(snapshot, from)) {
+            long bytes = 0;
+            while (walk.next() && walk.revision() <= to) {
+                checkAbort.run();
+                visitor.accept(walk, RecordHeader.decode(walk.stored(), walk.keyValueStart() + walk.keyValueLength()));
+                bytes += walk.keyValueLength();
+                if (bytes >= BYTES_PER_CURSOR) {
+                    bytes = 0;
+                    walk.pause();
                 }
             }
-            return false;
         }
     }
 
-    private void update(byte[] revisionKey, RecordHeader record, byte[] stored) {
-        crc.update(revisionKey, 0, Long.BYTES);
-        crc.update('_');
-        crc.update(revisionKey, Long.BYTES, Long.BYTES);
-        if (record.tombstone()) {
-            crc.update('t');
+    private static void update(CrcPart crc, byte[] stored, int start, int end) {
+        crc.update(stored, start, end - start);
+    }
+
+    /** The hash of the included records of a range of revisions. */
+    private final class Part {
+        private final CrcPart crc = new CrcPart();
+        private boolean bumpIsPending;
+
+        Part(long from, long to) {
+            bumpIsPending = bump != RevisionBump.NONE && from <= bump && bump <= to;
         }
-        crc.update(stored, stored.length - record.keyValueBytes(), record.keyValueBytes());
+
+        void add(HistoryWalk walk, RecordHeader record) {
+            addBumpUpTo(record.main());
+            crc.update(walk.revisionKey());
+            update(crc, walk.stored(), walk.keyValueStart(), walk.keyValueStart() + walk.keyValueLength());
+            liveKeys += record.tombstone() ? 0 : 1;
+        }
+
+        int after(int before) {
+            addBumpUpTo(Long.MAX_VALUE);
+            return crc.after(before);
+        }
+
+        private void addBumpUpTo(long main) {
+            if (bumpIsPending && bump <= main) {
+                crc.update(RevisionBump.revisionKey(bump));
+                bumpIsPending = false;
+            }
+        }
+    }
+
+    /** The records of a range of revisions that changes up to {@code keptAt} supersede. */
+    private final class Window {
+        private final long from;
+        private final long to;
+        private final long keptAt;
+        /** Null if the window must be narrowed. */
+        private @Nullable RevisionSet superseded = new RevisionSet();
+
+        Window(long from, long to, long keptAt) {
+            this.from = from;
+            this.to = to;
+            this.keptAt = keptAt;
+        }
+
+        void scan(long upTo) {
+            walk(Math.max(from, firstSuperseding), upTo, (walk, record) -> note(record));
+        }
+
+        void note(RecordHeader record) {
+            RevisionSet set = superseded;
+            long main = record.supersededMain();
+            if (set != null && record.supersedes() && record.main() <= keptAt && main >= from && main <= to) {
+                set.add(main, record.supersededSub());
+                if (from < to && set.bytes() > maxSetBytes) {
+                    superseded = null;
+                }
+            }
+        }
     }
 }

@@ -19,11 +19,14 @@ type cluster struct {
 	*testbed
 	command []string
 	members []*member
+	// dataTimeout bounds the steps that take longer with more data, such as the start of a member.
+	dataTimeout time.Duration
 }
 
 type member struct {
 	name, clientAddress, peerAddress string
 	process                          *process
+	joins                            bool // whether it was added to the running cluster
 }
 
 func newCluster(t *testbed, namePrefix string, size int, command []string) (c *cluster, err error) {
@@ -33,7 +36,7 @@ func newCluster(t *testbed, namePrefix string, size int, command []string) (c *c
 			return nil, err
 		}
 	}
-	c = &cluster{testbed: t, command: command, members: make([]*member, size)}
+	c = &cluster{testbed: t, command: command, dataTimeout: waitTimeout, members: make([]*member, size)}
 	for i := range c.members {
 		c.members[i] = &member{name: namePrefix + strconv.Itoa(i), clientAddress: addresses[i], peerAddress: addresses[size+i]}
 	}
@@ -56,6 +59,10 @@ func (c *cluster) flags(m *member) []string {
 	for _, peer := range c.members {
 		initial = append(initial, peer.name+"="+peer.peerURL())
 	}
+	state := "new"
+	if m.joins {
+		state = "existing"
+	}
 	return append([]string{
 		"--name=" + m.name,
 		"--data-dir=" + c.path(m.name),
@@ -64,6 +71,7 @@ func (c *cluster) flags(m *member) []string {
 		"--listen-peer-urls=" + m.peerURL(),
 		"--initial-advertise-peer-urls=" + m.peerURL(),
 		"--initial-cluster=" + strings.Join(initial, ","),
+		"--initial-cluster-state=" + state,
 		"--snapshot-count=10000",
 		"--watch-progress-notify-interval=5s",
 		"--cert-file=" + c.path(certFile),
@@ -96,7 +104,7 @@ func (c *cluster) launchMembers(members []*member) (err error) {
 
 func (c *cluster) awaitReads(members []*member) error {
 	for _, m := range members {
-		if err := retry(20*time.Millisecond, func() error { return c.probe(m) }); err != nil {
+		if err := retryFor(c.dataTimeout, 20*time.Millisecond, func() error { return c.probe(m) }); err != nil {
 			return fmt.Errorf("%s is not ready: %w", m.name, err)
 		}
 	}

@@ -1,5 +1,5 @@
-// Command production is the driver of metastore-bench's production, cutover and standby commands. It starts clusters with
-// mutual TLS, runs a scenario through etcd's Go client, and prints each figure as a line "name value". Arguments after the
+// Command production is the driver of metastore-bench's production, capacity, cutover and standby commands. It starts clusters
+// with mutual TLS, runs a scenario through etcd's Go client, and prints each figure as a line "name value". Arguments after the
 // flags are the server's command line. It stops its servers and exits when standard input closes, so that none outlives
 // the caller.
 package main
@@ -19,23 +19,25 @@ import (
 func main() {
 	dir := flag.String("dir", "", "parent of the temporary directory for data and logs")
 	port := flag.Int("port", 23800, "first loopback port")
-	name := flag.String("scenario", "production", "production, cutover, standby or impact")
+	name := flag.String("scenario", "production", "production, capacity, cutover, standby or impact")
 	phases := flag.String("phases", "", "production: comma-separated phases")
 	divisor := flag.Int("divisor", 1, "production: divides durations and counts")
 	objects := flag.Int("objects", 5000, "production: number of objects")
 	size := flag.Int("size", 6000, "production: bytes per object")
 	updates := flag.Int("updates", 100, "production: steady updates per second, and as many reads")
-	seconds := flag.Int("seconds", 40, "production: duration of the steady phase")
+	seconds := flag.Int("seconds", 40, "production, capacity: duration of the steady phase")
 	changes := flag.Int("leader-changes", 3, "production: leader changes per phase")
 	var config pairConfig
 	flag.StringVar(&config.etcd, "etcd", "etcd", "cutover, standby: the source's executable")
 	flag.IntVar(&config.sourceSize, "source-members", clusterSize, "cutover, standby: members of the source")
-	flag.IntVar(&config.standbySize, "members", clusterSize, "production: members; cutover, standby: members of the standby")
-	flag.IntVar(&config.megabytes, "megabytes", 100, "cutover, standby: initial data")
+	flag.IntVar(&config.standbySize, "members", clusterSize, "production, capacity: members; cutover, standby: members of the standby")
+	flag.IntVar(&config.megabytes, "megabytes", 100, "capacity, cutover, standby: initial data")
 	apiServer := flag.String("kube-apiserver", "kube-apiserver", "cutover: executable")
 	rate := flag.Int("rate", 1000, "standby: writes per second")
 	duration := flag.Duration("duration", time.Minute, "standby: duration of the load")
 	backlog := flag.Int("backlog", 150_000, "impact: writes while the standby is down; the flags of standby apply too")
+	compaction := flag.Duration("compaction", time.Minute, "capacity: pause between compactions")
+	backup := flag.Bool("backup", true, "capacity: save and restore a backup")
 	flag.Parse()
 	config.metastore = flag.Args()
 	scenario := map[string]func(*testbed) error{
@@ -44,11 +46,15 @@ func main() {
 				steadySeconds: *seconds, divisor: *divisor, size: config.standbySize, changes: *changes}
 			return runRound(t, flag.Args(), strings.Split(*phases, ","), load)
 		},
+		"capacity": func(t *testbed) error {
+			return runCapacity(t, flag.Args(), capacityConfig{megabytes: config.megabytes, size: config.standbySize,
+				steady: time.Duration(*seconds) * time.Second, compaction: *compaction, backup: *backup})
+		},
 		"cutover": func(t *testbed) error { return runCutover(t, config, *apiServer) },
 		"standby": func(t *testbed) error { return measureLag(t, config, *rate, *duration) },
 		"impact":  func(t *testbed) error { return measureImpact(t, config, *rate, *backlog, *duration) },
 	}[*name]
-	if flag.NArg() == 0 || min(*objects, *size, *updates, *seconds, *changes) < 1 ||
+	if flag.NArg() == 0 || min(*objects, *size, *updates, *seconds, *changes) < 1 || (*name == "capacity" && config.megabytes < 1) ||
 		scenario == nil || min(*divisor, *rate, config.sourceSize, config.standbySize) < 1 || *duration < time.Second {
 		flag.Usage()
 		os.Exit(2)

@@ -27,17 +27,22 @@ func (r *round) beside(phase string, work heavyWork) error {
 		return err
 	}
 	defer heavy.Close()
-	updates, reads := r.during(2*r.interval, func() {
+	r.emitDuring(phase, func() {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
-		defer time.AfterFunc(waitTimeout, cancel).Stop()
+		defer time.AfterFunc(r.cluster.dataTimeout, cancel).Stop()
 		err = emitMean(phase+"-ms", 1, func() error { return work(ctx, heavy) })
 		time.Sleep(r.seconds(3))
 	})
+	return err
+}
+
+// emitDuring emits the light client's latency and failures during the action.
+func (r *round) emitDuring(phase string, action func()) {
+	updates, reads := r.during(2*r.interval, action)
 	updates.emit(phase + "-update")
 	reads.emit(phase + "-read")
 	emit(phase+"-light-errors", float64(len(updates.failures)+len(reads.failures)))
-	return err
 }
 
 // saturate keeps requests in flight for ten seconds. A server may shed some of them, which lowers the throughput.

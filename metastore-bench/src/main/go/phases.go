@@ -29,10 +29,15 @@ type round struct {
 }
 
 func runRound(t *testbed, command, names []string, config roundConfig) error {
+	bytes := int64(config.objects) * int64(config.objectBytes)
+	if slices.Contains(names, "fill") {
+		command = withQuota(command, bytes)
+	}
 	c, err := newCluster(t, "m", config.size, command)
 	if err != nil {
 		return err
 	}
+	c.dataTimeout = dataTimeout(bytes)
 	if err := emitMean("bootstrap-ms", 1, func() error { return c.start(c.members...) }); err != nil {
 		return err
 	}
@@ -48,6 +53,9 @@ func runRound(t *testbed, command, names []string, config roundConfig) error {
 		"connect": r.connect, "peak": r.peak, "restart": r.restart, "failover": r.failover,
 		"scans": r.scans, "lists": r.lists, "writes": r.writes, "reconnect": r.reconnect,
 		"snapshot": r.snapshot, "revoke": r.revoke, "delete": r.deleteRange, "overload": r.overload,
+		"fill": r.fill, "churn": r.churn, "footprint": r.footprint, "walk": r.walk, "keys": r.keys, "hash": r.hash,
+		"small-compaction": r.smallCompaction, "hash-amid-compactions": r.hashAmidCompactions,
+		"reboot": r.reboot, "replace": r.replace,
 	}
 	for _, change := range r.leaderChanges() {
 		phases[change.name] = func() error { return r.repeatChange(change) }
@@ -98,7 +106,6 @@ func (r *round) load() error {
 }
 
 func (r *round) steady() error {
-	const endMarker = registryPrefix + "end"
 	watchResults := make(chan error, r.size)
 	for _, m := range r.cluster.members {
 		client, err := r.cluster.connect(m)

@@ -13,6 +13,7 @@ import (
 const (
 	registryPrefix = "/registry/"
 	podPrefix      = registryPrefix + "pods/"
+	endMarker      = registryPrefix + "end"
 	namespaces     = 50
 	nodes          = 1000
 	heartbeatBytes = 500
@@ -25,6 +26,8 @@ type registry struct {
 	client   *clientv3.Client
 	pods     int
 	podBytes int
+	// incomplete lets a read find no pod.
+	incomplete bool
 }
 
 // do cancels the request after requestTimeout. It sends no gRPC deadline.
@@ -64,9 +67,13 @@ func (r registry) updateOp(n int) clientv3.Op {
 	if n%5 == 0 {
 		key, size = podKey(rand.Intn(r.pods)), r.podBytes
 	}
+	return guardedPut(key, randomLetters(size))
+}
+
+func guardedPut(key, value string) clientv3.Op {
 	return clientv3.OpTxn(
 		[]clientv3.Cmp{clientv3.Compare(clientv3.ModRevision(key), ">", -1)},
-		[]clientv3.Op{clientv3.OpPut(key, randomLetters(size))},
+		[]clientv3.Op{clientv3.OpPut(key, value)},
 		[]clientv3.Op{clientv3.OpGet(key)})
 }
 
@@ -84,7 +91,7 @@ func (r registry) read(int) error {
 	if err != nil {
 		return err
 	}
-	if kvs := response.Get().Kvs; len(kvs) != 1 || len(kvs[0].Value) != r.podBytes {
+	if kvs := response.Get().Kvs; (len(kvs) == 0 && !r.incomplete) || (len(kvs) > 0 && len(kvs[0].Value) != r.podBytes) {
 		return fmt.Errorf("%s is missing or has the wrong size", key)
 	}
 	return nil

@@ -38,9 +38,10 @@ type testbed struct {
 
 type process struct {
 	*os.Process
-	name     string
-	stopping atomic.Bool
-	exited   chan struct{}
+	name      string
+	succeeded bool // valid once it has exited
+	stopping  atomic.Bool
+	exited    chan struct{}
 }
 
 func newTestbed(parent string, firstPort int) (*testbed, error) {
@@ -87,6 +88,27 @@ func (t *testbed) fail(err error) {
 
 // launch starts a server. The run fails if it exits before it is stopped.
 func (t *testbed) launch(name, program string, arguments ...string) (*process, error) {
+	return t.spawn(name, false, program, arguments)
+}
+
+// runTool waits for a program that must succeed.
+func (t *testbed) runTool(name string, timeout time.Duration, program string, arguments ...string) error {
+	p, err := t.spawn(name, true, program, arguments)
+	if err != nil {
+		return err
+	}
+	select {
+	case <-p.exited:
+		if !p.succeeded {
+			return fmt.Errorf("%s failed", name)
+		}
+		return nil
+	case <-time.After(timeout):
+		return fmt.Errorf("%s did not finish within %s", name, timeout)
+	}
+}
+
+func (t *testbed) spawn(name string, mayExit bool, program string, arguments []string) (*process, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
@@ -106,8 +128,8 @@ func (t *testbed) launch(name, program string, arguments ...string) (*process, e
 	t.processes = append(t.processes, p)
 	go func() {
 		defer close(p.exited)
-		_ = cmd.Wait() // ProcessState holds the outcome.
-		if !p.stopping.Load() {
+		p.succeeded = cmd.Wait() == nil
+		if !mayExit && !p.stopping.Load() {
 			t.fail(fmt.Errorf("%s exited unexpectedly: %s", name, cmd.ProcessState))
 		}
 	}()

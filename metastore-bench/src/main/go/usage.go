@@ -2,10 +2,13 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"math"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -40,6 +43,44 @@ func anonymousMiB(c *cluster) (largest float64) {
 		largest = max(largest, procField(m.process.Pid, "status", "RssAnon:", 0)/1024)
 	}
 	return largest
+}
+
+// emitFootprint emits the mean disk space and memory per member.
+func emitFootprint(c *cluster, phase string) {
+	var bytes int64
+	counted := map[uint64]bool{} // by inode, because snapshots consist of hard links
+	for _, m := range c.members {
+		// A running member deletes files, so errors are expected.
+		_ = filepath.Walk(c.path(m.name), func(_ string, info fs.FileInfo, err error) error {
+			if err != nil {
+				return nil
+			}
+			if stat := info.Sys().(*syscall.Stat_t); !counted[stat.Ino] {
+				counted[stat.Ino] = true
+				bytes += stat.Blocks * 512
+			}
+			return nil
+		})
+	}
+	emit(phase+"-disk-mib", float64(bytes)/(1<<20)/float64(len(c.members)))
+	emit(phase+"-anonymous-mib", meanProcField(c, "status", "RssAnon:")/1024)
+	emit(phase+"-rss-mib", meanProcField(c, "status", "VmRSS:")/1024)
+}
+
+// freeBytes returns the usable space of the directory's disk, or NaN.
+func freeBytes(dir string) float64 {
+	var disk syscall.Statfs_t
+	if syscall.Statfs(dir, &disk) != nil {
+		return math.NaN()
+	}
+	return float64(disk.Bavail) * float64(disk.Bsize)
+}
+
+func meanProcField(c *cluster, file, marker string) (mean float64) {
+	for _, m := range c.members {
+		mean += procField(m.process.Pid, file, marker, 0) / float64(len(c.members))
+	}
+	return mean
 }
 
 // procField returns the numeric field with the given index after the last occurrence of the marker, or NaN.

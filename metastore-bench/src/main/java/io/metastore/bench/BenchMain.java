@@ -3,6 +3,7 @@ package io.metastore.bench;
 import io.metastore.bench.compare.CompareCommand;
 import io.metastore.bench.compare.SmokeCommand;
 import io.metastore.bench.load.LoadCommand;
+import io.metastore.bench.production.CapacityCommand;
 import io.metastore.bench.production.CutoverCommand;
 import io.metastore.bench.production.ProductionCommand;
 import io.metastore.bench.production.StandbyImpactCommand;
@@ -20,6 +21,7 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true,
         subcommands = {
             ProductionCommand.class,
+            CapacityCommand.class,
             CutoverCommand.class,
             StandbyLagCommand.class,
             StandbyImpactCommand.class,

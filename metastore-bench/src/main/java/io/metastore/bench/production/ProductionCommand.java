@@ -35,11 +35,27 @@ public final class ProductionCommand extends DriverCommand {
     private static final List<String> HEAVY_PHASES =
             List.of("snapshot", "scans", "lists", "reconnect", "revoke", "delete", "writes", "overload");
 
-    private static final List<String> PHASES =
+    private static final List<String> ALL_SMALL_PHASES =
             Stream.concat(BASIC_PHASES.stream(), HEAVY_PHASES.stream()).toList();
 
+    /** These follow {@code fill}, which replaces {@code load}. The churn meets the rebooted member's cold caches. */
+    private static final List<String> LARGE_PHASES = List.of(
+            "footprint",
+            "walk",
+            "keys",
+            "hash",
+            "small-compaction",
+            "hash-amid-compactions",
+            "reboot",
+            "churn",
+            "replace");
+
+    private static final List<String> PHASES = Stream.concat(ALL_SMALL_PHASES.stream(), LARGE_PHASES.stream())
+            .flatMap(phase -> phase.equals("load") ? Stream.of("load", "fill") : Stream.of(phase))
+            .toList();
+
     private static final Map<String, List<String>> GROUPS =
-            Map.of("elections", ELECTION_PHASES, "heavy", HEAVY_PHASES, "all", PHASES);
+            Map.of("elections", ELECTION_PHASES, "heavy", HEAVY_PHASES, "all", ALL_SMALL_PHASES, "large", LARGE_PHASES);
 
     @Option(
             names = "--baseline",
@@ -79,10 +95,12 @@ public final class ProductionCommand extends DriverCommand {
     @Option(
             names = "--phases",
             split = ",",
-            description =
-                    "any of ${DEFAULT-VALUE}, which are the default, or elections for the last four;"
-                            + " snapshot, scans, lists, reconnect, revoke,"
-                            + " delete, writes and overload, or heavy for these eight; or all. Phases that read objects imply load.")
+            description = "any of ${DEFAULT-VALUE}, which are the default, or elections for the last four;"
+                    + " snapshot, scans, lists, reconnect, revoke,"
+                    + " delete, writes and overload, or heavy for these eight; or all for both."
+                    + " For large stores: footprint, walk, keys, hash, small-compaction, hash-amid-compactions, reboot,"
+                    + " churn and replace, or large for these nine. They imply fill, which replaces load."
+                    + " Other phases that read objects imply load.")
     private List<String> phases = new ArrayList<>(BASIC_PHASES);
 
     @Option(names = "--short", description = "a functional check with a tenth of the data and durations")
@@ -158,8 +176,13 @@ public final class ProductionCommand extends DriverCommand {
         boolean readsData = phases.contains("steady")
                 || phases.contains("list")
                 || phases.stream().anyMatch(HEAVY_PHASES::contains);
+        boolean fills = phases.contains("fill") || phases.stream().anyMatch(LARGE_PHASES::contains);
         List<String> selected = PHASES.stream()
-                .filter(phase -> phases.contains(phase) || (readsData && phase.equals("load")))
+                .filter(phase -> switch (phase) {
+                    case "fill" -> fills;
+                    case "load" -> !fills && (readsData || phases.contains(phase));
+                    default -> phases.contains(phase);
+                })
                 .toList();
         return driverArguments(
                 program,

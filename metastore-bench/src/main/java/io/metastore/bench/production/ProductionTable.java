@@ -72,6 +72,32 @@ record ProductionTable(Samples samples) {
             new Row("overload-after-read-p99-ms", "Read p99 5 s afterwards, ms"),
             new Row("overload-after-errors", "Failed requests 5 s afterwards"));
 
+    private static final List<Row> LARGE = Stream.of(
+                    bulk("fill"),
+                    List.of(
+                            new Row("footprint-disk-mib", "Disk per member, MiB"),
+                            new Row("footprint-anonymous-mib", "Anonymous memory per member, MiB"),
+                            new Row("footprint-rss-mib", "RSS per member, MiB")),
+                    beside("walk", false),
+                    beside("keys", false),
+                    beside("hash", false),
+                    List.of(
+                            new Row("small-compaction-ms", "Compaction of ten revisions, ms"),
+                            new Row("small-compaction-read-mib", "Its reads per member, without mapped files, MiB"),
+                            new Row("hash-amid-compactions-errors", "Failed hashes and backups amid compactions")),
+                    beside("reboot", false),
+                    bulk("churn"),
+                    beside("replace", false))
+            .flatMap(List::stream)
+            .toList();
+
+    private static List<Row> bulk(String phase) {
+        List<Row> rows = new ArrayList<>(beside(phase, false));
+        rows.add(new Row(phase + "-errors", phase + ": failed bulk writes"));
+        rows.add(new Row(phase + "-write-amplification", phase + ": bytes written per byte of data"));
+        return rows;
+    }
+
     private static List<Row> calls(String figure, String label) {
         return List.of(
                 new Row(figure + "-errors", label + ": failed calls"),
@@ -95,7 +121,8 @@ record ProductionTable(Samples samples) {
                 + table("Other figures", DETAILS)
                 + table("Leader changes", ELECTIONS)
                 + table("Beside a heavy client", NEIGHBOURS)
-                + table("Overload", OVERLOAD);
+                + table("Overload", OVERLOAD)
+                + table("Large stores", LARGE);
     }
 
     private String table(String title, List<Row> rows) {

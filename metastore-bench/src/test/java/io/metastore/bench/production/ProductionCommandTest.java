@@ -89,6 +89,29 @@ class ProductionCommandTest {
     }
 
     @Test
+    void largePhasesFillTheStoreInsteadOfLoadingIt() throws IOException {
+        CommandRun run = run("echo fill-write-amplification $n", "--rounds=1", "--phases=churn,reboot,steady");
+
+        assertThat(Files.readAllLines(dir.resolve("driver.calls")))
+                .hasSize(2)
+                .allMatch(call -> call.contains(" -phases=fill,steady,reboot,churn "));
+        assertThat(run.out()).contains("| fill: bytes written per byte of data | 1.00 | 2.00 | 2.00 |");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "3, 1"})
+    void capacityFailsIfARequestFailed(int failures, int exitCode) throws IOException {
+        CommandRun run = CommandRun.of(List.of(
+                "capacity",
+                "--driver=" + script("driver", "echo reboot-ms 1500; echo failed-requests " + failures),
+                "--metastore=" + script("metastore", ""),
+                "--work-dir=" + dir));
+
+        assertThat(run.exitCode()).isEqualTo(exitCode);
+        assertThat(run.out()).contains("| reboot | 1,500 |", "failed requests: " + failures);
+    }
+
+    @Test
     void runsLeaderChangesAloneOnTheGivenCluster() throws IOException {
         CommandRun run = run(
                 "echo leader-kill-slowest-ms $n; echo leader-stop-balanced-errors 0",

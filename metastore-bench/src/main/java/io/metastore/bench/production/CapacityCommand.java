@@ -1,0 +1,112 @@
+package io.metastore.bench.production;
+
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Numbers;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code capacity}: runs the {@link GoDriver}'s scenario of a large Kubernetes store once. */
+@Command(
+        name = "capacity",
+        description =
+                "Fills MetaStore with Kubernetes-like objects and as much history. Under the load of 5,000 nodes it"
+                        + " then reboots and replaces a member and saves a backup, which it restores. Fails if a request fails or"
+                        + " hashes differ. Prints raw figures to standard error as they arrive. Needs Go.",
+        mixinStandardHelpOptions = true)
+public final class CapacityCommand extends DriverCommand {
+    private static final int MAX_MEMBERS = 9;
+
+    @Option(names = "--megabytes", defaultValue = "200", description = "data, half of it history (${DEFAULT-VALUE})")
+    private int megabytes;
+
+    @Option(
+            names = "--members",
+            defaultValue = "3",
+            description = "members; a single one reboots without load, and is not replaced (${DEFAULT-VALUE})")
+    private int members;
+
+    @Option(names = "--seconds", defaultValue = "300", description = "duration of the steady step (${DEFAULT-VALUE})")
+    private int seconds;
+
+    @Option(
+            names = "--compaction-seconds",
+            defaultValue = "60",
+            description = "pause between compactions (${DEFAULT-VALUE})")
+    private int compactionSeconds;
+
+    @Option(names = "--no-backup", description = "omit the backup and restore, which need the data's size on disk")
+    private boolean noBackup;
+
+    @Override
+    int portCount() {
+        return 2 * Math.max(0, Math.min(members, MAX_MEMBERS)); // measure rejects other values
+    }
+
+    @Override
+    int measure() throws IOException {
+        requireRange("--megabytes", megabytes, 1, 1_000_000);
+        requireRange("--seconds", seconds, 1, 86_400);
+        requireRange("--compaction-seconds", compactionSeconds, 1, 86_400);
+        if (members != 1 && (members < 3 || members > MAX_MEMBERS)) {
+            throw new IllegalArgumentException("--members must be 1, or 3 to " + MAX_MEMBERS + ", not " + members);
+        }
+        if (hasEtcdOption()) {
+            throw new IllegalArgumentException("capacity measures only MetaStore, so it takes no --etcd");
+        }
+        ServerProgram server = metastore();
+        List<String> notes = prepare(List.of(server));
+        Map<String, String> figures = runOnce(
+                server,
+                "-scenario=capacity",
+                "-megabytes=" + megabytes,
+                "-members=" + members,
+                "-seconds=" + seconds,
+                "-compaction=" + compactionSeconds + "s",
+                "-backup=" + !noBackup);
+        String failed = figures.getOrDefault("failed-requests", Numbers.NOT_MEASURED);
+        notes.add("members: " + members + "; data: " + figures.get("fill-mb") + " MB; failed requests: " + failed);
+        print(Markdown.list(notes) + "\n" + steps(figures) + "\n" + footprints(figures));
+        return failed.equals("0") ? 0 : 1;
+    }
+
+    private static String steps(Map<String, String> figures) {
+        List<String> columns = List.of("ms", "heartbeat-p99-ms", "update-p99-ms", "read-p99-ms", "errors");
+        return Markdown.table(
+                List.of(
+                        "Step",
+                        "Time, ms",
+                        "Heartbeat p99, ms",
+                        "Pod update p99, ms",
+                        "Read p99, ms",
+                        "Failed requests"),
+                Stream.of(
+                                "fill",
+                                "first-compaction",
+                                "steady",
+                                "compaction",
+                                "reboot",
+                                "replace",
+                                "hash",
+                                "backup",
+                                "status",
+                                "restore",
+                                "restored-start")
+                        .filter(step -> figures.containsKey(step + "-ms") || figures.containsKey(step + "-errors"))
+                        .map(step -> row(step, step, columns, figures))
+                        .toList());
+    }
+
+    private static String footprints(Map<String, String> figures) {
+        return Markdown.table(
+                List.of("Per member after", "Disk, MiB", "Anonymous memory, MiB", "RSS, MiB"),
+                Stream.of("fill", "steady", "restored")
+                        .filter(step -> figures.containsKey(step + "-disk-mib"))
+                        .map(step -> row(step, step, List.of("disk-mib", "anonymous-mib", "rss-mib"), figures))
+                        .toList());
+    }
+}

@@ -82,12 +82,16 @@ final class MemberRestore {
             FileTrees.delete(work.resolve("source"));
             snapshot = settings.source().snapshot(Files.createDirectory(work.resolve("source")));
             LOG.info("restoring snapshot path={} dataDir={}", snapshot, settings.dataDir());
-            if (!settings.skipHashCheck()) {
-                SnapshotChecksum.check(snapshot, progress);
-            }
-            try (BoltFile file = BoltFile.open(snapshot)) {
-                List<Member> members = members(cluster);
-                staged.write(file, identity(members), members, settings.bumpRevision(), progress);
+            SnapshotChecksum.Reading<StartException> write = () -> {
+                try (BoltFile file = BoltFile.open(snapshot)) {
+                    List<Member> members = members(cluster);
+                    staged.write(file, identity(members), members, settings.bumpRevision(), progress);
+                }
+            };
+            if (settings.skipHashCheck()) {
+                write.run();
+            } else {
+                SnapshotChecksum.checkDuring(snapshot, IOException::new, write);
             }
             Files.move(work.resolve("member"), settings.dataDir().resolve("member"), StandardCopyOption.ATOMIC_MOVE);
             FileTrees.delete(work);

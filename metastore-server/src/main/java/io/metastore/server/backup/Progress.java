@@ -28,9 +28,9 @@ public final class Progress {
         this.terminal = terminal;
     }
 
-    /** Shows progress only if the launcher found that standard error is a terminal. */
+    /** Shows a bar if the launcher found that standard error is a terminal, and otherwise logs the progress. */
     public static Progress onTerminal(PrintStream err) {
-        return new Progress(Boolean.getBoolean("metastore.terminal") ? err : null);
+        return Boolean.getBoolean("metastore.terminal") ? new Progress(err) : inLog();
     }
 
     public static Progress none() {

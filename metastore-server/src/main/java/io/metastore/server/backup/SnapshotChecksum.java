@@ -1,13 +1,19 @@
 package io.metastore.server.backup;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.server.backup.store.Location;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.function.Function;
 
 /**
  * The SHA-256 appended to the database in a snapshot file. A file copied from a data directory has
@@ -20,6 +26,8 @@ public final class SnapshotChecksum {
 
     private static final int READ_BYTES = 1 << 20;
 
+    private static final String MISSING = "snapshot missing hash but --skip-hash-check=false";
+
     private SnapshotChecksum() {}
 
     /** Whether a file of this length has a checksum. */
@@ -27,15 +35,45 @@ public final class SnapshotChecksum {
         return fileBytes % SECTOR_BYTES == BYTES;
     }
 
+    /** Work that reads a snapshot whose checksum is not verified yet. */
+    public interface Reading<E extends Exception> {
+        void run() throws IOException, E;
+    }
+
     /**
-     * Reads the whole file and verifies its checksum.
+     * Verifies the checksum on another thread while the reading runs, because each takes minutes for a large file.
      *
-     * @throws IOException with etcdutl's message, if the checksum is missing or wrong
+     * @param error makes the exception from etcdutl's message for a missing or wrong checksum; it replaces any failure of
+     *     the reading
      */
-    static void check(Path file, Progress progress) throws IOException {
-        Optional<String> mismatch = mismatch(Location.of(file), progress);
+    public static <E extends Exception> void checkDuring(
+            Path file, Function<String, IOException> error, Reading<E> reading) throws IOException, E {
+        if (!isIn(Files.size(file))) {
+            throw error.apply(MISSING);
+        }
+        FutureTask<Optional<String>> check = new FutureTask<>(() -> mismatch(Location.of(file), Progress.none()));
+        Thread thread = new Thread(check, "checksum");
+        thread.setDaemon(true);
+        thread.start();
+        try {
+            reading.run();
+        } catch (Exception | OutOfMemoryError failure) { // a corrupt page can claim any length
+            await(check, error);
+            throw failure;
+        }
+        await(check, error);
+    }
+
+    private static void await(FutureTask<Optional<String>> check, Function<String, IOException> error)
+            throws IOException {
+        Optional<String> mismatch;
+        try {
+            mismatch = Objects.requireNonNull(Uninterruptibles.getUninterruptibly(check));
+        } catch (ExecutionException failure) {
+            throw failure.getCause() instanceof IOException cause ? cause : new IOException(failure);
+        }
         if (mismatch.isPresent()) {
-            throw new IOException(mismatch.get());
+            throw error.apply(mismatch.get());
         }
     }
 
@@ -48,7 +86,7 @@ public final class SnapshotChecksum {
         try (InputStream in = file.open(0)) {
             long size = file.size();
             if (!isIn(size)) {
-                return Optional.of("snapshot missing hash but --skip-hash-check=false");
+                return Optional.of(MISSING);
             }
             progress.begin("checking", size);
             MessageDigest digest = MessageDigest.getInstance("SHA-256");

@@ -48,7 +48,7 @@ public final class SnapshotCommand {
         return CommandRunner.run(spec(), arguments, out, err, command -> {
             switch (command.commandSpec().name()) {
                 case "save" -> save(command, environment, out, err);
-                case "status" -> status(command, out);
+                case "status" -> status(command, out, Progress.onTerminal(err));
                 default -> restore(command, err);
             }
         });
@@ -78,21 +78,28 @@ public final class SnapshotCommand {
         }
     }
 
-    private static void status(ParseResult options, PrintStream out) throws IOException {
+    private static void status(ParseResult options, PrintStream out, Progress progress) throws IOException {
         Path file = fileOf(options, "stat");
         StatusFormat format = StatusFormat.named(options.matchedOptionValue("--write-out", "simple"))
                 .orElseThrow(() -> badArguments(options, "unsupported output format"));
         try (BoltFile database = BoltFile.open(file)) {
-            out.print(format.print(statusOf(database)));
+            out.print(format.print(statusOf(database, progress)));
         }
     }
 
-    private static SnapshotStatus statusOf(BoltFile database) throws IOException {
+    private static SnapshotStatus statusOf(BoltFile database, Progress progress) throws IOException {
         try {
-            return SnapshotStatus.of(database);
+            return SnapshotStatus.of(database, bytes -> {
+                if (bytes == 0) {
+                    progress.begin("reading", database.totalBytes());
+                }
+                progress.at(bytes);
+            });
         } catch (BoltException corrupt) {
             throw new IOException(
                     "snapshot file integrity check failed. 1 errors found.\n" + corrupt.getMessage(), corrupt);
+        } finally {
+            progress.end();
         }
     }
 

@@ -23,8 +23,9 @@ final class LocalSpace {
     /** A record is stored in history, as its key's newest version, and in the Raft log. */
     private static final int COPIES = 3;
 
-    private static final long MAX_BUFFER_BYTES = 1L << 30;
+    /** The event buffer has no fixed limit: it must hold all writes during a seed, which grows with the store. */
     private static final int BUFFER_DISK_SHARE = 8;
+
     private static final int RESPONSE_HEAP_SHARE = 16;
 
     /** Above etcd's default request limit. */
@@ -126,7 +127,7 @@ final class LocalSpace {
         Files.createDirectories(downloads, OwnerOnly.directory(downloads));
         return new EventBuffer(
                 downloads.resolve(UUID.randomUUID() + ".events"),
-                Math.min(MAX_BUFFER_BYTES, dataDir.toFile().getUsableSpace() / BUFFER_DISK_SHARE));
+                dataDir.toFile().getUsableSpace() / BUFFER_DISK_SHARE);
     }
 
     void requireDisk(long bytes) {

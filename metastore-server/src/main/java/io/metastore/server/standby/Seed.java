@@ -3,6 +3,7 @@ package io.metastore.server.standby;
 import io.metastore.api.log.FinishSeed;
 import io.metastore.api.log.SourceRecord;
 import io.metastore.api.rpc.KeyValue;
+import io.metastore.server.backup.Progress;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.MvccStore;
@@ -35,6 +36,7 @@ final class Seed {
     private long bumpRevision;
     private long lastRevision;
     private long nextSub;
+    private long copiedBytes;
 
     Seed(StateMachine state, EtcdSnapshotReader snapshot, RecordWriter writer, Scope scope) throws IOException {
         this.store = state.store();
@@ -55,8 +57,12 @@ final class Seed {
 
     /** Proposes the records. The last ones may still be in flight on return. */
     void copyRecords() throws IOException {
+        Progress progress = Progress.inLog();
+        progress.begin("seeding standby", snapshot.totalBytes());
         snapshot.history((at, tombstone, keyValue) -> {
             scope.check();
+            copiedBytes += keyValue.length;
+            progress.at(copiedBytes);
             if (at.main() > bridgeRevision) {
                 bridge();
             }

@@ -24,6 +24,7 @@ import io.metastore.internal.remote.Login;
 import io.metastore.internal.remote.Route;
 import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.internal.tls.TextFiles;
+import io.metastore.server.backup.Progress;
 import io.metastore.server.config.StandbyConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -224,8 +225,17 @@ final class Source implements AutoCloseable {
     /** Saves a snapshot that has all changes so far. Closing the connection aborts the download. */
     void saveSnapshot(Path file) throws IOException {
         current();
+        Progress progress = Progress.inLog();
+        AtomicLong received = new AtomicLong();
         try {
-            SnapshotDownload.save(invoker.withTimeout(CHUNK_TIMEOUT), file);
+            SnapshotDownload.save(invoker.withTimeout(CHUNK_TIMEOUT), file, CHUNK_TIMEOUT, chunk -> {
+                if (received.get() == 0) {
+                    progress.begin(
+                            "downloading snapshot",
+                            chunk.getRemainingBytes() + chunk.getBlob().size());
+                }
+                progress.at(received.addAndGet(chunk.getBlob().size()));
+            });
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             scope.check();

@@ -42,6 +42,11 @@ public final class EtcdSnapshotReader {
         this.file = file;
     }
 
+    /** The length of the database. */
+    public long totalBytes() {
+        return file.totalBytes();
+    }
+
     public void history(HistoryVisitor visitor) throws IOException {
         walk(EtcdSchema.KEY, (key, value) -> visitor.change(revisionOf(key), isTombstone(key), value));
     }

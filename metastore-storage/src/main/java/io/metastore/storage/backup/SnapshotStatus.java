@@ -1,15 +1,16 @@
 package io.metastore.storage.backup;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.HashSet;
 import java.util.Locale;
-import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 
 /**
@@ -22,28 +23,47 @@ import java.util.zip.CRC32C;
  */
 public record SnapshotStatus(int hash, long revision, int totalKeys, long totalBytes, String version) {
     private static final int REVISION_BYTES = 2 * Long.BYTES + 1;
+    private static final int KEY_TABLE_HEAP_SHARE = 4;
 
     /**
-     * Reads the whole file, which also checks its structure. Holds all live keys in memory.
+     * Reads the whole file, which also checks its structure. If the heap cannot hold 16 bytes for each key,
+     * it reads the history several times.
      * @throws IOException if the file is corrupt
      */
     public static SnapshotStatus of(BoltFile file) throws IOException {
-        Reading reading = new Reading();
+        return of(file, bytes -> {});
+    }
+
+    /** Also reports the number of key and value bytes read, from 0 again in each pass. */
+    public static SnapshotStatus of(BoltFile file, LongConsumer progress) throws IOException {
+        return of(file, progress, Runtime.getRuntime().maxMemory() / KEY_TABLE_HEAP_SHARE);
+    }
+
+    static SnapshotStatus of(BoltFile file, LongConsumer progress, long keyTableBytes) throws IOException {
+        Reading reading = new Reading(new LiveKeyCounter(keyTableBytes), progress);
         file.walk(reading);
+        int hash = (int) reading.crc.getValue();
+        while (reading.live.needsAnotherPass()) {
+            reading.bytes = 0;
+            file.walk(reading);
+        }
         return new SnapshotStatus(
-                (int) reading.crc.getValue(),
-                reading.revision,
-                reading.live.size(),
-                file.totalBytes(),
-                reading.version);
+                hash, reading.revision, Math.toIntExact(reading.live.count()), file.totalBytes(), reading.version);
     }
 
     private static final class Reading implements BoltVisitor {
         private final CRC32C crc = new CRC32C();
-        private final Set<ByteBuffer> live = new HashSet<>();
+        private final LiveKeyCounter live;
+        private final LongConsumer progress;
+        private long bytes;
         private String bucket = "";
         private long revision;
         private String version = "";
+
+        Reading(LiveKeyCounter live, LongConsumer progress) {
+            this.live = live;
+            this.progress = progress;
+        }
 
         @Override
         public void bucket(byte[] name) {
@@ -55,6 +75,8 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
         public void entry(byte[] key, byte[] value) throws IOException {
             crc.update(key);
             crc.update(value);
+            progress.accept(bytes);
+            bytes += key.length + value.length;
             if (bucket.equals(EtcdSchema.KEY)) {
                 change(key, value);
             } else if (bucket.equals(EtcdSchema.META)
@@ -70,12 +92,10 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
             }
             revision = ByteBuffer.wrap(key).getLong();
             try {
-                ByteBuffer of = KeyValue.parseFrom(value).getKey().asReadOnlyByteBuffer();
-                if (key.length == REVISION_BYTES) {
-                    live.add(of);
-                } else {
-                    live.remove(of);
-                }
+                CodedInputStream in = UnsafeByteOperations.unsafeWrap(value).newCodedInput();
+                in.enableAliasing(true);
+                live.add(KeyValue.parser().parseFrom(in).getKey(), key.length == REVISION_BYTES);
+                in.checkLastTagWas(0);
             } catch (InvalidProtocolBufferException corrupt) {
                 throw new DamagedSnapshotException(
                         String.format(Locale.ROOT, "the record at revision %d is malformed", revision), corrupt);

@@ -17,6 +17,7 @@ public final class BoltStream implements AutoCloseable {
 
     private final List<BoltBucket> buckets;
     private final BoltSize rootSize;
+    private final int branchLeaves;
     private final long pages;
 
     private final PageOutput output = new PageOutput();
@@ -24,18 +25,19 @@ public final class BoltStream implements AutoCloseable {
     private @Nullable TreeWriter tree;
     private boolean finished;
 
-    private BoltStream(List<BoltBucket> buckets) {
+    private BoltStream(List<BoltBucket> buckets, int branchLeaves) {
+        this.branchLeaves = branchLeaves;
         this.buckets = buckets;
         this.rootSize = BoltSize.of(() -> new RootEntries(buckets, roots));
-        if (rootSize.pages() > 1) {
+        if (rootSize.pages(branchLeaves) > 1) {
             throw new IllegalArgumentException(
                     String.format(Locale.ROOT, "%d buckets do not fit in one page", buckets.size()));
         }
         long rootPage = FREELIST_PAGE + 1;
         for (BoltBucket bucket : buckets) {
-            rootPage += bucket.size().pages();
+            rootPage += bucket.size().pages(branchLeaves);
         }
-        this.pages = rootPage + rootSize.pages();
+        this.pages = rootPage + rootSize.pages(branchLeaves);
         // bbolt's next transaction writes the meta page of the lower txid.
         output.meta(2, rootPage, FREELIST_PAGE, pages);
         output.meta(1, rootPage, FREELIST_PAGE, pages);
@@ -44,9 +46,13 @@ public final class BoltStream implements AutoCloseable {
 
     /** Lays out the file; reads no entries. */
     public static BoltStream open(List<BoltBucket> buckets) {
+        return open(buckets, BoltSize.BRANCH_LEAVES);
+    }
+
+    static BoltStream open(List<BoltBucket> buckets, int branchLeaves) {
         Comparator<BoltBucket> byName =
                 (one, other) -> Arrays.compareUnsigned(RootEntries.name(one), RootEntries.name(other));
-        return new BoltStream(buckets.stream().sorted(byName).toList());
+        return new BoltStream(buckets.stream().sorted(byName).toList(), branchLeaves);
     }
 
     /** Length of the whole file. */
@@ -104,9 +110,10 @@ public final class BoltStream implements AutoCloseable {
     /** Returns the writer of the next bucket's tree, or of the root bucket after the last one. */
     private TreeWriter nextTree() {
         if (roots.size() == buckets.size()) {
-            return new TreeWriter(output, rootSize, BoltFormat.IS_BUCKET, new RootEntries(buckets, roots));
+            return new TreeWriter(
+                    output, rootSize, BoltFormat.IS_BUCKET, new RootEntries(buckets, roots), branchLeaves);
         }
         BoltBucket bucket = buckets.get(roots.size());
-        return new TreeWriter(output, bucket.size(), 0, bucket.entries().get());
+        return new TreeWriter(output, bucket.size(), 0, bucket.entries().get(), branchLeaves);
     }
 }

@@ -28,6 +28,10 @@ final class OpenPage {
         this.kind = kind;
     }
 
+    int count() {
+        return count;
+    }
+
     byte[] firstKey() {
         return firstKey;
     }

@@ -1,6 +1,8 @@
 package io.metastore.storage.mvcc;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
@@ -75,7 +77,7 @@ public final class HistoryImport {
         lastMain = main;
         lastSub = sub;
         KeyValue parsed = parse(main, tombstone, keyValue);
-        Key key = Key.of(parsed.getKey());
+        Key key = Key.of(parsed.getKey().toByteArray());
         KeyVersion before = pending.get(key);
         if (before == null) {
             before = keys.newestForWriter(key);
@@ -167,7 +169,11 @@ public final class HistoryImport {
     private static KeyValue parse(long main, boolean tombstone, byte[] keyValue) {
         KeyValue parsed;
         try {
-            parsed = KeyValue.parseFrom(keyValue);
+            // Aliasing saves a copy of the value, which is not used.
+            CodedInputStream in = UnsafeByteOperations.unsafeWrap(keyValue).newCodedInput();
+            in.enableAliasing(true);
+            parsed = KeyValue.parser().parseFrom(in);
+            in.checkLastTagWas(0);
         } catch (InvalidProtocolBufferException corrupt) {
             throw new IllegalArgumentException(
                     String.format(Locale.ROOT, "the record at revision %d is malformed", main), corrupt);

@@ -31,8 +31,12 @@ final class BoltFixture {
     }
 
     static byte[] write(List<BoltBucket> sources) {
+        return write(sources, BoltSize.BRANCH_LEAVES);
+    }
+
+    static byte[] write(List<BoltBucket> sources, int branchLeaves) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        try (BoltStream stream = BoltStream.open(sources)) {
+        try (BoltStream stream = BoltStream.open(sources, branchLeaves)) {
             byte[] part = new byte[5000];
             for (int read = stream.read(part); read > 0; read = stream.read(part)) {
                 out.write(part, 0, read);

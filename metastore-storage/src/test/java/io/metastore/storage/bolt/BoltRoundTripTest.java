@@ -68,6 +68,13 @@ class BoltRoundTripTest {
 
         assertThat(BoltFixture.read(file)).isEqualTo(BoltFixture.lines(buckets));
         assertThat((long) file.length).isLessThan(bytes + bytes / 100 + 12 * BoltFormat.PAGE_BYTES);
+
+        // As in a store above 25 GB, the leaves fill several branches.
+        List<BoltBucket> sources = List.of(
+                BoltBucket.measured("key", () -> new BoltFixture.Table(table)),
+                BoltBucket.measured("z", () -> new BoltFixture.Table(BoltFixture.table())));
+        assertThat(BoltFixture.read(BoltFixture.write(sources, 2 + random.nextInt(3))))
+                .isEqualTo(BoltFixture.lines(buckets));
     }
 
     @Test
@@ -79,6 +86,21 @@ class BoltRoundTripTest {
             byte[] file = BoltFixture.write(List.of(bucketWithSizeOffBy(more)));
 
             assertThat(BoltFixture.read(file)).isEqualTo(BoltFixture.lines(buckets));
+        }
+    }
+
+    /** Reads only the first leaves of the file. */
+    @Test
+    @Timeout(60)
+    void tinyRecordsInATerabyteStoreFitTheirLeaves() {
+        SortedMap<byte[], byte[]> table = BoltFixture.table();
+        for (int i = 0; i < 200_000; i++) {
+            table.put(ByteBuffer.allocate(Integer.BYTES).putInt(i).array(), new byte[0]);
+        }
+        BoltBucket bucket = new BoltBucket("key", new BoltSize(1L << 40, 4), () -> new BoltFixture.Table(table));
+
+        try (BoltStream stream = BoltStream.open(List.of(bucket))) {
+            assertThat(stream.read(new byte[2 << 20])).isEqualTo(2 << 20);
         }
     }
 

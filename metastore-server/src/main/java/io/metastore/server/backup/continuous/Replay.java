@@ -10,7 +10,6 @@ import io.metastore.server.backup.OfflineBudget;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.ScratchEngine;
 import io.metastore.server.backup.SnapshotChecksum;
-import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.Version;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.Restore;
@@ -60,14 +59,16 @@ final class Replay implements AutoCloseable {
         FullSnapshot base = span.baseOf(from);
         position = span.log().atIndex(base.index());
         try (LocalCopy copy = LocalCopy.of(base.file(), scratch.directory(), progress)) {
-            if (!SnapshotChecksum.matches(Location.of(copy.path()), progress)) {
-                throw new IOException(base.file() + ": truncated, or checksum mismatch");
-            }
-            try (BoltFile file = BoltFile.open(copy.path())) {
-                progress.begin("loading", file.totalBytes());
-                StateMachine.restore(engine, file, List.of(), 0, position.index(), position.term(), progress::at);
-                Restore.standbyState(engine, file);
-            }
+            Position loaded = position;
+            SnapshotChecksum.checkDuring(
+                    copy.path(), mismatch -> new IOException(base.file() + ": truncated, or checksum mismatch"), () -> {
+                        try (BoltFile file = BoltFile.open(copy.path())) {
+                            progress.begin("loading", file.totalBytes());
+                            StateMachine.restore(
+                                    engine, file, List.of(), 0, loaded.index(), loaded.term(), progress::at);
+                            Restore.standbyState(engine, file);
+                        }
+                    });
         }
         state = StateMachine.open(engine, OfflineBudget.store().withCompaction(COMPACTION_BATCH, Duration.ZERO));
         state.limitResponses(0);

@@ -147,7 +147,7 @@ final class SnapshotLoop implements Runnable {
                     .reduce((earlier, later) -> later)
                     .orElseThrow(() -> new IOException("files are corrupt or missing"));
             FullSnapshot base = span.baseOf(span.last());
-            base.verify(Progress.none());
+            base.verify(Progress.inLog());
             List<Increment> needed = span.log().from(base.index());
             try (ReadAhead reads = new ReadAhead(needed, "checking", Progress.none())) {
                 for (int i = 0; i < needed.size() && stopped.getCount() > 0; i++) {
@@ -179,7 +179,9 @@ final class SnapshotLoop implements Runnable {
             awaitIncrements(chain, source);
             directory.requireSpace(source.totalBytes());
             Location file = chain.directory().resolve(FullSnapshot.name(source.index(), clock.millis()));
-            source.write(file, bytes -> {});
+            Progress progress = Progress.inLog();
+            progress.begin("saving backup snapshot", source.totalBytes());
+            source.write(file, progress::at);
             directory.markLatest(chain.directory());
             chain.addSnapshot(file, source.index());
             LOG.info("saved backup snapshot path={} bytes={}", file, source.totalBytes());

@@ -15,19 +15,19 @@ import (
 )
 
 const (
-	clusterNodes      = 5000
-	heartbeatInterval = time.Second / 500
-	podInterval       = time.Second / 50
-	backupFile        = "backup.db"
+	// A node renews its lease, and one of its pods is updated and one read, once in these periods.
+	heartbeatPeriod = 10 * time.Second
+	podPeriod       = 100 * time.Second
+	backupFile      = "backup.db"
 )
 
 type capacityConfig struct {
-	megabytes, size    int
-	steady, compaction time.Duration
-	backup             bool
+	megabytes, size, nodes int
+	steady, compaction     time.Duration
+	backup                 bool
 }
 
-// capacity fills a cluster with Kubernetes objects and as much history, and maintains it under the load of 5,000 nodes.
+// capacity fills a cluster with Kubernetes objects and as much history, and maintains it under the load of its nodes.
 type capacity struct {
 	capacityConfig
 	cluster *cluster
@@ -195,13 +195,14 @@ func (s *capacity) recoverVictim() error {
 
 // underLoad emits the latency and the failures of heartbeats, pod updates and reads during the action.
 func (s *capacity) underLoad(step string, action func() error) error {
+	heartbeatInterval, podInterval := heartbeatPeriod/time.Duration(s.nodes), podPeriod/time.Duration(s.nodes)
 	ctx, stop := context.WithCancel(context.Background())
 	var (
 		loops                   sync.WaitGroup
 		heartbeats, pods, reads samples
 	)
 	loops.Go(func() {
-		heartbeats = openLoop(ctx, heartbeatInterval, func(n int) error { return s.update(nodeLease(n % clusterNodes)) })
+		heartbeats = openLoop(ctx, heartbeatInterval, func(n int) error { return s.update(nodeLease(n % s.nodes)) })
 	})
 	loops.Go(func() { pods = openLoop(ctx, podInterval, func(int) error { return s.update(object(s.randomPod())) }) })
 	loops.Go(func() { reads = openLoop(ctx, podInterval, s.read) })

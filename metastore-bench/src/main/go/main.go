@@ -37,6 +37,7 @@ func main() {
 	duration := flag.Duration("duration", time.Minute, "standby: duration of the load")
 	backlog := flag.Int("backlog", 150_000, "impact: writes while the standby is down; the flags of standby apply too")
 	compaction := flag.Duration("compaction", time.Minute, "capacity: pause between compactions")
+	nodeCount := flag.Int("nodes", 5000, "capacity: nodes whose load is simulated")
 	backup := flag.Bool("backup", true, "capacity: save and restore a backup")
 	flag.Parse()
 	config.metastore = flag.Args()
@@ -47,14 +48,14 @@ func main() {
 			return runRound(t, flag.Args(), strings.Split(*phases, ","), load)
 		},
 		"capacity": func(t *testbed) error {
-			return runCapacity(t, flag.Args(), capacityConfig{megabytes: config.megabytes, size: config.standbySize,
+			return runCapacity(t, flag.Args(), capacityConfig{megabytes: config.megabytes, size: config.standbySize, nodes: *nodeCount,
 				steady: time.Duration(*seconds) * time.Second, compaction: *compaction, backup: *backup})
 		},
 		"cutover": func(t *testbed) error { return runCutover(t, config, *apiServer) },
 		"standby": func(t *testbed) error { return measureLag(t, config, *rate, *duration) },
 		"impact":  func(t *testbed) error { return measureImpact(t, config, *rate, *backlog, *duration) },
 	}[*name]
-	if flag.NArg() == 0 || min(*objects, *size, *updates, *seconds, *changes) < 1 || (*name == "capacity" && config.megabytes < 1) ||
+	if flag.NArg() == 0 || min(*objects, *size, *updates, *seconds, *changes) < 1 || (*name == "capacity" && min(config.megabytes, *nodeCount) < 1) ||
 		scenario == nil || min(*divisor, *rate, config.sourceSize, config.standbySize) < 1 || *duration < time.Second {
 		flag.Usage()
 		os.Exit(2)

@@ -16,6 +16,7 @@ const (
 	maxObjectBytes     = 20_000
 	minPodBytes        = 4000
 	meanObjectBytes    = 9500
+	podNodes           = 5000
 	containerBytes     = 2500
 	podsPerTenObjects  = 7
 	managedFieldsEntry = `"k:{\"name\":\"%s\"}":{".":{},"f:args":{},"f:env":{},"f:image":{},"f:imagePullPolicy":{},"f:name":{},` +
@@ -28,6 +29,8 @@ var words = strings.Fields(`account agent alert api archive audit auth batch bil
 	config control cron data delivery edge engine event export feed fraud frontend gateway graph identity index ingest
 	inventory ledger log mail media mesh metrics model notify order payment pipeline policy portal pricing profile proxy
 	queue ranking report router scheduler search session shard storage stream sync token trace user vault worker`)
+
+var upperWords = strings.Fields(strings.ToUpper(strings.Join(words, " ")))
 
 // text appends the parts of an object. It draws from one generator for all replicas, and from another for this object.
 type text struct {
@@ -108,7 +111,7 @@ func object(n int) (key, value string) {
 func (t *text) pod(size int) {
 	t.add(`"ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"%s","uid":"%s","controller":true,`+
 		`"blockOwnerDeletion":true}]},"nodeName":"node-%04d","hostIP":"10.0.%d.%d","podIP":"10.%d.%d.%d","conditions":[`,
-		t.workloadName, uid(t.shared), t.own.IntN(clusterNodes), t.own.IntN(20), t.own.IntN(256),
+		t.workloadName, uid(t.shared), t.own.IntN(podNodes), t.own.IntN(20), t.own.IntN(256),
 		64+t.own.IntN(64), t.own.IntN(256), t.own.IntN(256))
 	for _, condition := range []string{"PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "PodScheduled"} {
 		t.add(`{"type":"%s","status":"True","lastProbeTime":null,"lastTransitionTime":"%s"},`, condition, recentTime())
@@ -132,10 +135,15 @@ func (t *text) pod(size int) {
 	}
 }
 
+// setting avoids fmt, because it writes most of the data.
 func (t *text) setting() {
-	name := strings.ToUpper(t.word() + "_" + t.word())
-	t.add(`{"name":"%s","value":"%s.%s.svc:%d"},"k:{\"name\":\"%s\"}":{".":{},"f:name":{},"f:value":{}},`,
-		name, t.word(), t.word(), 1024+t.shared.IntN(9000), name)
+	first, second := upperWords[t.shared.IntN(len(words))], upperWords[t.shared.IntN(len(words))]
+	for _, part := range [...]string{
+		`{"name":"`, first, "_", second, `","value":"`, t.word(), ".", t.word(), ".svc:", strconv.Itoa(1024 + t.shared.IntN(9000)),
+		`"},"k:{\"name\":\"`, first, "_", second, `\"}":{".":{},"f:name":{},"f:value":{}},`,
+	} {
+		t.bytes = append(t.bytes, part...)
+	}
 }
 
 // nodeLease returns a new version of a node's heartbeat.

@@ -13,10 +13,9 @@ import picocli.CommandLine.Option;
 /** {@code capacity}: runs the {@link GoDriver}'s scenario of a large Kubernetes store once. */
 @Command(
         name = "capacity",
-        description =
-                "Fills MetaStore with Kubernetes-like objects and as much history. Under the load of 5,000 nodes it"
-                        + " then reboots and replaces a member and saves a backup, which it restores. Fails if a request fails or"
-                        + " hashes differ. Prints raw figures to standard error as they arrive. Needs Go.",
+        description = "Fills MetaStore with Kubernetes-like objects and as much history. Under the load of its nodes it"
+                + " then reboots and replaces a member and saves a backup, which it restores. Fails if a request fails or"
+                + " hashes differ. Prints raw figures to standard error as they arrive. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class CapacityCommand extends DriverCommand {
     private static final int MAX_MEMBERS = 9;
@@ -29,6 +28,13 @@ public final class CapacityCommand extends DriverCommand {
             defaultValue = "3",
             description = "members; a single one reboots without load, and is not replaced (${DEFAULT-VALUE})")
     private int members;
+
+    @Option(
+            names = "--nodes",
+            defaultValue = "5000",
+            description =
+                    "each sends a heartbeat every 10 s, and a pod update and a read every 100 s (${DEFAULT-VALUE})")
+    private int nodes;
 
     @Option(names = "--seconds", defaultValue = "300", description = "duration of the steady step (${DEFAULT-VALUE})")
     private int seconds;
@@ -50,6 +56,7 @@ public final class CapacityCommand extends DriverCommand {
     @Override
     int measure() throws IOException {
         requireRange("--megabytes", megabytes, 1, 1_000_000);
+        requireRange("--nodes", nodes, 1, 100_000);
         requireRange("--seconds", seconds, 1, 86_400);
         requireRange("--compaction-seconds", compactionSeconds, 1, 86_400);
         if (members != 1 && (members < 3 || members > MAX_MEMBERS)) {
@@ -65,11 +72,13 @@ public final class CapacityCommand extends DriverCommand {
                 "-scenario=capacity",
                 "-megabytes=" + megabytes,
                 "-members=" + members,
+                "-nodes=" + nodes,
                 "-seconds=" + seconds,
                 "-compaction=" + compactionSeconds + "s",
                 "-backup=" + !noBackup);
         String failed = figures.getOrDefault("failed-requests", Numbers.NOT_MEASURED);
-        notes.add("members: " + members + "; data: " + figures.get("fill-mb") + " MB; failed requests: " + failed);
+        notes.add("members: " + members + "; nodes: " + nodes + "; data: " + figures.get("fill-mb")
+                + " MB; failed requests: " + failed);
         print(Markdown.list(notes) + "\n" + steps(figures) + "\n" + footprints(figures));
         return failed.equals("0") ? 0 : 1;
     }

@@ -16,6 +16,57 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: Prometheus cannot scrape the member.
+              runbook_url: docs/operations/runbook.md#a-member-is-down
+
+  - name: MemberMissing
+    interval: 1m
+    input_series:
+      - series: etcd_network_known_peers{job="metastore", instance="good", Local="a", Remote="a"}
+        values: 1x40
+      - series: etcd_network_known_peers{job="metastore", instance="good", Local="a", Remote="bad"}
+        values: 1x40
+      - series: etcd_network_known_peers{job="metastore", instance="good", Local="a", Remote="removed"}
+        values: 0x40
+      - series: etcd_network_known_peers{job="metastore", instance="stale", Local="b", Remote="removed"}
+        values: 1x40
+      - series: etcd_server_id{job="metastore", instance="good", server_id="a"}
+        values: 1x17 stale _ 1x20
+      - series: etcd_server_id{job="metastore", instance="bad", server_id="bad"}
+        values: 1x10 stale
+      - series: etcd_server_id{job="metastore-other", instance="other", server_id="bad"}
+        values: 1x40
+    alert_rule_test:
+      - alertname: MetaStoreMemberMissing
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, server_id: bad}
+            exp_annotations:
+              summary: The cluster lists this member, but Prometheus has no metrics from it. It may be down and dropped by service discovery.
+              runbook_url: docs/operations/runbook.md#a-member-is-down
+
+  - name: MemberLagging
+    interval: 30s
+    input_series:
+      - series: etcd_server_proposals_committed_total{job="metastore", instance="leader"}
+        values: 1000+100x80
+      - series: etcd_server_proposals_applied_total{job="metastore", instance="good"}
+        values: 900+100x80
+      - series: etcd_server_proposals_committed_total{job="metastore", instance="bad"}
+        values: 1000+100x10 2000x70
+      - series: etcd_server_proposals_applied_total{job="metastore", instance="bad"}
+        values: 1000+100x10 2000x70
+      - series: etcd_server_proposals_committed_total{job="metastore-idle", instance="good"}
+        values: 5x80
+      - series: etcd_server_proposals_applied_total{job="metastore-idle", instance="good"}
+        values: 5x80
+    alert_rule_test:
+      - alertname: MetaStoreMemberLagging
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The member has not applied entries that were committed minutes ago. Check its disk and network.
+              runbook_url: docs/operations/runbook.md#a-member-is-down
 
   - name: ClusterDown
     interval: 1m
@@ -34,12 +85,14 @@ tests:
           - exp_labels: {severity: critical, job: metastore}
             exp_annotations:
               summary: Prometheus cannot scrape any member.
+              runbook_url: docs/operations/runbook.md#quorum-loss
       - alertname: MetaStoreClusterDown
         eval_time: 30m
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: Prometheus cannot scrape any member.
+              runbook_url: docs/operations/runbook.md#quorum-loss
 
   - name: NoLeader
     interval: 1m
@@ -55,6 +108,7 @@ tests:
           - exp_labels: {severity: critical, job: metastore, instance: bad}
             exp_annotations:
               summary: The member has no leader. Check its peers and the network.
+              runbook_url: docs/operations/runbook.md#quorum-loss
 
   - name: FrequentElections
     interval: 1m
@@ -70,6 +124,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The leader keeps changing. Check the disks, network and CPU.
+              runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
   - name: Alarm
     interval: 1m
@@ -85,6 +140,7 @@ tests:
           - exp_labels: {severity: critical, job: metastore, instance: bad, alarm_type: NOSPACE}
             exp_annotations:
               summary: An alarm blocks writes. Run etcdctl alarm list.
+              runbook_url: docs/operations/runbook.md#out-of-space
 
   - name: HighErrorRate
     interval: 1m
@@ -108,6 +164,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: More than 0.1% of requests fail with a server error.
+              runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
   - name: SlowRequests
     interval: 1m
@@ -131,6 +188,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad, type: Put}
             exp_annotations:
               summary: The P99 latency of key-value requests exceeds 150 ms.
+              runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
   - name: LowThroughput
     interval: 1m
@@ -150,6 +208,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The member completes under 1,000 requests per second although more than 50 are waiting.
+              runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
   - name: SlowWatchDelivery
     interval: 1m
@@ -173,6 +232,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The P99 delay of watch events exceeds 1 s. Look for slow clients.
+              runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
   - name: SlowFsync
     interval: 1m
@@ -196,6 +256,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The P99 fsync latency of the Raft log exceeds 500 ms.
+              runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
   - name: QuotaNearlyFull
     interval: 1m
@@ -215,6 +276,7 @@ tests:
           - exp_labels: {severity: critical, job: metastore, instance: bad}
             exp_annotations:
               summary: The database exceeds 90% of its quota. Compact and defragment, or raise the quota.
+              runbook_url: docs/operations/runbook.md#out-of-space
 
   - name: WriteStalls
     interval: 1m
@@ -234,6 +296,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: RocksDB stalls writes. Check the disk and the compaction rate limit.
+              runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
   - name: BackupStale
     interval: 1m
@@ -249,6 +312,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The continuous backup is more than a minute behind. Check the log of the member.
+              runbook_url: docs/operations/runbook.md#the-backup-fails
 
   - name: BackupNotRestorable
     interval: 1m
@@ -264,6 +328,7 @@ tests:
           - exp_labels: {severity: critical, job: metastore, instance: bad}
             exp_annotations:
               summary: The backup of this member has no restorable current state. Check its storage and the log.
+              runbook_url: docs/operations/runbook.md#the-backup-fails
 
   - name: BackupGap
     interval: 1m
@@ -279,6 +344,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The backup lacks some revisions. Run metastore backup verify on the directories of all members.
+              runbook_url: docs/operations/runbook.md#the-backup-fails
 
   - name: BackupInterrupted
     interval: 1m
@@ -294,6 +360,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The backup had to start a new chain. Check the log for deleted files or a second writer.
+              runbook_url: docs/operations/runbook.md#the-backup-fails
 
   - name: BackupSnapshotFailing
     interval: 1m
@@ -309,6 +376,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: Backup snapshots fail, so restores get slower and old files stay. Check the log of the member.
+              runbook_url: docs/operations/runbook.md#the-backup-fails
 
   - name: BackupPruneFailing
     interval: 1m
@@ -324,6 +392,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: Old backup files cannot be deleted. Check the permissions and the lock period of the storage.
+              runbook_url: docs/operations/runbook.md#the-backup-fails
 
   - name: AuditLinesLost
     interval: 1m
@@ -339,6 +408,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The audit log dropped lines. Check its disk.
+              runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
   - name: HeapNearlyFull
     interval: 1m
@@ -358,6 +428,7 @@ tests:
           - exp_labels: {severity: critical, job: metastore, instance: bad}
             exp_annotations:
               summary: The heap stays above 90% of its limit. Raise the memory budget.
+              runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
   - name: MemoryGrowing
     interval: 1m
@@ -377,6 +448,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: At its current growth, the heap will be full within four hours.
+              runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
   - name: MemoryRefusals
     interval: 1m
@@ -392,6 +464,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The member keeps refusing clients for lack of memory. Raise the memory budget.
+              runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
   - name: FileDescriptorsLow
     interval: 1m
@@ -411,6 +484,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The member uses more than 80% of its file descriptors.
+              runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
   # Standby alerts are per cluster.
   - name: StandbyDisconnected
@@ -431,6 +505,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore-bad}
             exp_annotations:
               summary: The standby is not following its source. Run metastore standby status.
+              runbook_url: docs/operations/runbook.md#a-standby-does-not-follow
 
   - name: StandbyLagging
     interval: 1m
@@ -450,6 +525,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore-bad}
             exp_annotations:
               summary: The standby is more than 30 s behind its source.
+              runbook_url: docs/operations/runbook.md#a-standby-does-not-follow
 
   - name: StandbyMismatch
     interval: 1m
@@ -469,6 +545,7 @@ tests:
           - exp_labels: {severity: critical, job: metastore-bad}
             exp_annotations:
               summary: The data of the standby differs from its source. Do not promote it.
+              runbook_url: docs/operations/runbook.md#a-standby-does-not-follow
 
   - name: StandbySplitBrain
     interval: 1m
@@ -484,6 +561,7 @@ tests:
           - exp_labels: {severity: critical, job: metastore-bad}
             exp_annotations:
               summary: The source is running after a forced promotion, so two clusters may accept writes.
+              runbook_url: docs/operations/runbook.md#a-standbys-source-is-lost
 
   - name: StandbySavedState
     interval: 1m
@@ -499,6 +577,7 @@ tests:
           - exp_labels: {severity: warning, job: metastore-bad}
             exp_annotations:
               summary: The standby saved its state before a seed or at a mismatch. If the source lost data, keep the file in metastore standby status.
+              runbook_url: docs/operations/runbook.md#a-standby-does-not-follow
 
   - name: StandbyUnverified
     interval: 1m
@@ -518,3 +597,4 @@ tests:
           - exp_labels: {severity: warning, job: metastore-bad}
             exp_annotations:
               summary: No comparison of the standby has matched its source for 30 minutes.
+              runbook_url: docs/operations/runbook.md#a-standby-does-not-follow

@@ -1,4 +1,5 @@
 # Prometheus alert rules. Scrape each cluster as one job whose name contains "metastore".
+# Each runbook_url is relative to the source tree. Prefix it with the address of your copy of the manual.
 groups:
   - name: metastore-availability
     rules:
@@ -9,6 +10,32 @@ groups:
           severity: warning
         annotations:
           summary: Prometheus cannot scrape the member.
+          runbook_url: docs/operations/runbook.md#a-member-is-down
+
+      - alert: MetaStoreMemberMissing
+        expr: |
+          # A member that missed a removal still reports 1.
+          min by (job, server_id) (
+            label_replace(etcd_network_known_peers{job=~".*metastore.*"}, "server_id", "$1", "Remote", "(.*)")) == 1
+          unless on (job, server_id) etcd_server_id
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster lists this member, but Prometheus has no metrics from it. It may be down and dropped by service discovery.
+          runbook_url: docs/operations/runbook.md#a-member-is-down
+
+      - alert: MetaStoreMemberLagging
+        expr: |
+          # The minimum is an earlier commit index, because members are scraped at different times.
+          etcd_server_proposals_applied_total{job=~".*metastore.*"}
+          < on (job) group_left () max by (job) (min_over_time(etcd_server_proposals_committed_total[2m]))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The member has not applied entries that were committed minutes ago. Check its disk and network.
+          runbook_url: docs/operations/runbook.md#a-member-is-down
 
       - alert: MetaStoreClusterDown
         expr: max by (job) (up{job=~".*metastore.*"}) == 0 or absent(up{job=~".*metastore.*"})
@@ -17,6 +44,7 @@ groups:
           severity: critical
         annotations:
           summary: Prometheus cannot scrape any member.
+          runbook_url: docs/operations/runbook.md#quorum-loss
 
       - alert: MetaStoreNoLeader
         expr: etcd_server_has_leader{job=~".*metastore.*"} == 0
@@ -25,6 +53,7 @@ groups:
           severity: critical
         annotations:
           summary: The member has no leader. Check its peers and the network.
+          runbook_url: docs/operations/runbook.md#quorum-loss
 
       - alert: MetaStoreFrequentElections
         expr: increase(etcd_server_leader_changes_seen_total{job=~".*metastore.*"}[15m]) > 4
@@ -33,6 +62,7 @@ groups:
           severity: warning
         annotations:
           summary: The leader keeps changing. Check the disks, network and CPU.
+          runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
       - alert: MetaStoreAlarm
         expr: max by (job, instance, alarm_type) (etcd_debugging_server_alarms{job=~".*metastore.*"}) > 0
@@ -40,6 +70,7 @@ groups:
           severity: critical
         annotations:
           summary: An alarm blocks writes. Run etcdctl alarm list.
+          runbook_url: docs/operations/runbook.md#out-of-space
 
   - name: metastore-requests
     rules:
@@ -53,6 +84,7 @@ groups:
           severity: warning
         annotations:
           summary: More than 0.1% of requests fail with a server error.
+          runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
       - alert: MetaStoreSlowRequests
         expr: |
@@ -64,6 +96,7 @@ groups:
           severity: warning
         annotations:
           summary: The P99 latency of key-value requests exceeds 150 ms.
+          runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
       - alert: MetaStoreLowThroughput
         expr: |
@@ -75,6 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: The member completes under 1,000 requests per second although more than 50 are waiting.
+          runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
       - alert: MetaStoreSlowWatchDelivery
         expr: |
@@ -85,6 +119,7 @@ groups:
           severity: warning
         annotations:
           summary: The P99 delay of watch events exceeds 1 s. Look for slow clients.
+          runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
   - name: metastore-storage
     rules:
@@ -97,6 +132,7 @@ groups:
           severity: warning
         annotations:
           summary: The P99 fsync latency of the Raft log exceeds 500 ms.
+          runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
       - alert: MetaStoreQuotaNearlyFull
         expr: etcd_mvcc_db_total_size_in_bytes{job=~".*metastore.*"} / (etcd_server_quota_backend_bytes > 0) > 0.9
@@ -105,6 +141,7 @@ groups:
           severity: critical
         annotations:
           summary: The database exceeds 90% of its quota. Compact and defragment, or raise the quota.
+          runbook_url: docs/operations/runbook.md#out-of-space
 
       - alert: MetaStoreWriteStalls
         expr: |
@@ -116,6 +153,7 @@ groups:
           severity: warning
         annotations:
           summary: RocksDB stalls writes. Check the disk and the compaction rate limit.
+          runbook_url: docs/operations/runbook.md#slow-or-failing-requests
 
       - alert: MetaStoreBackupStale
         expr: metastore_backup_age_seconds{job=~".*metastore.*"} > 60
@@ -124,6 +162,7 @@ groups:
           severity: warning
         annotations:
           summary: The continuous backup is more than a minute behind. Check the log of the member.
+          runbook_url: docs/operations/runbook.md#the-backup-fails
 
       - alert: MetaStoreBackupNotRestorable
         expr: metastore_backup_restorable{job=~".*metastore.*"} == 0
@@ -132,6 +171,7 @@ groups:
           severity: critical
         annotations:
           summary: The backup of this member has no restorable current state. Check its storage and the log.
+          runbook_url: docs/operations/runbook.md#the-backup-fails
 
       - alert: MetaStoreBackupGap
         expr: metastore_backup_gaps{job=~".*metastore.*"} > 0
@@ -140,6 +180,7 @@ groups:
           severity: warning
         annotations:
           summary: The backup lacks some revisions. Run metastore backup verify on the directories of all members.
+          runbook_url: docs/operations/runbook.md#the-backup-fails
 
       - alert: MetaStoreBackupInterrupted
         expr: increase(metastore_backup_interruptions_total{job=~".*metastore.*"}[1h]) > 0
@@ -147,6 +188,7 @@ groups:
           severity: warning
         annotations:
           summary: The backup had to start a new chain. Check the log for deleted files or a second writer.
+          runbook_url: docs/operations/runbook.md#the-backup-fails
 
       - alert: MetaStoreBackupSnapshotFailing
         expr: metastore_backup_snapshot_failing{job=~".*metastore.*"} == 1
@@ -155,6 +197,7 @@ groups:
           severity: warning
         annotations:
           summary: Backup snapshots fail, so restores get slower and old files stay. Check the log of the member.
+          runbook_url: docs/operations/runbook.md#the-backup-fails
 
       - alert: MetaStoreBackupPruneFailing
         expr: metastore_backup_prune_failing{job=~".*metastore.*"} == 1
@@ -163,6 +206,7 @@ groups:
           severity: warning
         annotations:
           summary: Old backup files cannot be deleted. Check the permissions and the lock period of the storage.
+          runbook_url: docs/operations/runbook.md#the-backup-fails
 
       - alert: MetaStoreAuditLinesLost
         expr: increase(metastore_audit_lost_total{job=~".*metastore.*"}[15m]) > 0
@@ -170,6 +214,7 @@ groups:
           severity: warning
         annotations:
           summary: The audit log dropped lines. Check its disk.
+          runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
   - name: metastore-resources
     rules:
@@ -180,6 +225,7 @@ groups:
           severity: critical
         annotations:
           summary: The heap stays above 90% of its limit. Raise the memory budget.
+          runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
       - alert: MetaStoreMemoryGrowing
         expr: |
@@ -191,6 +237,7 @@ groups:
           severity: warning
         annotations:
           summary: At its current growth, the heap will be full within four hours.
+          runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
       - alert: MetaStoreMemoryRefusals
         expr: rate(metastore_client_memory_refusals_total{job=~".*metastore.*"}[5m]) > 0
@@ -199,6 +246,7 @@ groups:
           severity: warning
         annotations:
           summary: The member keeps refusing clients for lack of memory. Raise the memory budget.
+          runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
       - alert: MetaStoreFileDescriptorsLow
         expr: process_open_fds{job=~".*metastore.*"} / process_max_fds > 0.8
@@ -207,6 +255,7 @@ groups:
           severity: warning
         annotations:
           summary: The member uses more than 80% of its file descriptors.
+          runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
 
   - name: metastore-standby
     rules:
@@ -219,6 +268,7 @@ groups:
           severity: warning
         annotations:
           summary: The standby is not following its source. Run metastore standby status.
+          runbook_url: docs/operations/runbook.md#a-standby-does-not-follow
 
       - alert: MetaStoreStandbyLagging
         expr: |
@@ -229,6 +279,7 @@ groups:
           severity: warning
         annotations:
           summary: The standby is more than 30 s behind its source.
+          runbook_url: docs/operations/runbook.md#a-standby-does-not-follow
 
       - alert: MetaStoreStandbyMismatch
         expr: |
@@ -238,6 +289,7 @@ groups:
           severity: critical
         annotations:
           summary: The data of the standby differs from its source. Do not promote it.
+          runbook_url: docs/operations/runbook.md#a-standby-does-not-follow
 
       - alert: MetaStoreStandbySplitBrain
         expr: |
@@ -247,6 +299,7 @@ groups:
           severity: critical
         annotations:
           summary: The source is running after a forced promotion, so two clusters may accept writes.
+          runbook_url: docs/operations/runbook.md#a-standbys-source-is-lost
 
       - alert: MetaStoreStandbySavedState
         expr: |
@@ -255,6 +308,7 @@ groups:
           severity: warning
         annotations:
           summary: The standby saved its state before a seed or at a mismatch. If the source lost data, keep the file in metastore standby status.
+          runbook_url: docs/operations/runbook.md#a-standby-does-not-follow
 
       - alert: MetaStoreStandbyUnverified
         expr: |
@@ -265,3 +319,4 @@ groups:
           severity: warning
         annotations:
           summary: No comparison of the standby has matched its source for 30 minutes.
+          runbook_url: docs/operations/runbook.md#a-standby-does-not-follow

@@ -58,7 +58,7 @@ fails_with() {
 # Usage: manual_block PAGE HEADING [N]. Prints the Nth code block under a heading in docs/operations, with this suite's ports.
 manual_block() {
   awk -v heading="$2" -v wanted="${3:-1}" '
-    /^```/ { inside = !inside; count += inside; next }
+    /^ *```/ { inside = !inside; count += inside; next }
     !inside && sub(/^#+ /, "") { here = ($0 == heading); count = 0 }
     inside && here && count == wanted { print; found = 1 }
     END { if (!found) print "echo the guide has no such block; false" }' "$root/docs/operations/$1.md" |
@@ -86,6 +86,10 @@ conda_install() {
   micromamba create -y -q -p "${1%/bin/*}" -c conda-forge "${@:2}"
 }
 
+install_kubernetes() { conda_install "$root/target/kubernetes/bin/kube-apiserver" kubernetes-server=1.34 kubernetes-client=1.34; }
+install_s3() { conda_install "$root/target/seaweedfs/bin/weed" seaweedfs=4.18; }
+install_chart_tools() { conda_install "$root/target/chart-tools/bin/helm" kubernetes-helm=4.2 ruff=0.16; }
+
 # Usage: certificate NAME SUBJECT [OPTION...]
 certificate() {
   openssl req -x509 -newkey rsa:2048 -nodes -days 2 -keyout "$1.key" -out "$1.crt" -subj "${@:2}" 2>openssl.log
@@ -107,6 +111,21 @@ start_apiserver() {
     --client-ca-file=ca.crt --tls-cert-file=server.crt --tls-private-key-file=server.key \
     --service-account-issuer=https://127.0.0.1 --service-account-key-file=server.key \
     --service-account-signing-key-file=server.key --service-cluster-ip-range=10.96.0.0/24 >apiserver.log 2>&1 &
+}
+
+# Usage: start_s3 BIN IP. Serves https on PORT + 28, for the credentials in the AWS variables. Sets s3_server to its PID.
+start_s3() {
+  mkdir -p weed
+  printf '{"identities":[{"name":"test","actions":["Admin"],"credentials":[{"accessKey":"%s","secretKey":"%s"}]}]}' \
+    "$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" >s3.json
+  "$1/weed" server -dir=weed -ip="$2" -ip.bind="$2" -master.telemetry=false -master.peers=none \
+    -master.volumeSizeLimitMB=1024 -volume.max=100 -master.port=$((port + 20)) -master.port.grpc=$((port + 21)) \
+    -volume.port=$((port + 22)) -volume.port.grpc=$((port + 23)) -filer.port=$((port + 24)) -filer.port.grpc=$((port + 25)) \
+    -s3 -s3.port=$((port + 26)) -s3.port.grpc=$((port + 27)) -s3.port.https=$((port + 28)) -s3.port.iceberg=0 \
+    -s3.config=s3.json -s3.cert.file=server.crt -s3.key.file=server.key \
+    -filer.localSocket="$work/filer.sock" -s3.localSocket="$work/s3.sock" >>weed.log 2>&1 &
+  # shellcheck disable=SC2034  # for the caller
+  s3_server=$!
 }
 
 kill_member() {

@@ -1,4 +1,16 @@
+# Generated from the chart by metastore-server/packaging/manifest. Do not edit it in the source tree.
 # Three members without TLS or authentication. Set the image, and see docs/operations/security.md before storing real data.
+# The volumes keep the 10Gi of earlier releases, because Kubernetes refuses to change that. For a new cluster, set 20Gi.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: metastore
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: metastore}
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -18,15 +30,6 @@ spec:
   selector: {app: metastore}
   ports:
     - {name: client, port: 2379}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: metastore
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app: metastore}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -49,6 +52,7 @@ spec:
         runAsUser: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      terminationGracePeriodSeconds: 120
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -69,6 +73,19 @@ spec:
                 fieldRef: {fieldPath: metadata.namespace}
             - name: DOMAIN
               value: metastore-peers.$(NAMESPACE).svc
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 500m
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/metastore}
+            - {name: tmp, mountPath: /tmp}
           args:
             - --name=$(POD)
             - --data-dir=/var/lib/metastore/data
@@ -78,6 +95,9 @@ spec:
             - --advertise-client-urls=http://$(POD).$(DOMAIN):2379
             - --initial-advertise-peer-urls=http://$(POD).$(DOMAIN):2380
             - --initial-cluster=metastore-0=http://metastore-0.$(DOMAIN):2380,metastore-1=http://metastore-1.$(DOMAIN):2380,metastore-2=http://metastore-2.$(DOMAIN):2380
+            - --initial-cluster-state=auto
+            - --quota-backend-bytes=2147483648
+            - --auto-compaction-mode=quota
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -95,16 +115,6 @@ spec:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 5
             timeoutSeconds: 5
-          resources:
-            requests: {cpu: 500m, memory: 1Gi}
-            limits: {memory: 1Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/metastore}
-            - {name: tmp, mountPath: /tmp}
       volumes:
         - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:

@@ -1,0 +1,116 @@
+{{- define "metastore.mebibytes" -}}
+{{ mul (regexFind "^[0-9]+" . | atoi) (get (dict "Mi" 1 "Gi" 1024 "Ti" 1048576) (regexFind ".i$" .)) }}
+{{- end }}
+
+{{/* The volume size that fits the quota. See "Disk use" in docs/operations/limits.md. */}}
+{{- define "metastore.fittingSize" -}}
+{{ div (include "metastore.mebibytes" .Values.quota | mul 7 | add 1023) 1024 | add 6 }}Gi
+{{- end }}
+
+{{- define "metastore.claimSpec" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.volume.storageClass }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests: {storage: {{ .Values.volume.size | default (include "metastore.fittingSize" .) }}}
+{{- end }}
+
+{{- define "metastore.restoring" -}}
+{{ if or .Values.restore.snapshot .Values.restore.revision }}true{{ end }}
+{{- end }}
+
+{{- define "metastore.peerScheme" -}}
+{{ if .Values.tls.peerSecret }}https{{ else }}http{{ end }}
+{{- end }}
+
+{{/* Lists every replica, so that no subset of empty volumes can found a new cluster. */}}
+{{- define "metastore.initialCluster" -}}
+{{- range $i := until (int .Values.replicas) }}
+{{- $pod := printf "%s-%d" $.Release.Name $i }}
+{{- if $i }},{{ end }}{{ $pod }}={{ include "metastore.peerScheme" $ }}://{{ $pod }}.$(DOMAIN):2380
+{{- end }}
+{{- end }}
+
+{{/* The templates below are shared by the members and the restore Jobs. */}}
+
+{{- define "metastore.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  fsGroup: 65532
+  seccompProfile: {type: RuntimeDefault}
+{{- range $key := list "serviceAccountName" "imagePullSecrets" "nodeSelector" "tolerations" }}
+{{- with get $.Values $key }}
+{{ $key }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "metastore.container" -}}
+image: {{ toYaml .Values.image }}
+env:
+  - name: POD
+    valueFrom:
+      fieldRef: {fieldPath: metadata.name}
+  - name: NAMESPACE
+    valueFrom:
+      fieldRef: {fieldPath: metadata.namespace}
+  - name: DOMAIN
+    value: {{ .Release.Name }}-peers.$(NAMESPACE).svc
+  {{- range .Values.extraEnv }}
+  - {{ toJson . }}
+  {{- end }}
+{{- with .Values.s3.credentialsSecret }}
+envFrom:
+  - secretRef: {name: {{ quote . }}}
+{{- end }}
+resources:
+  {{- toYaml .Values.resources | nindent 2 }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+volumeMounts:
+  - {name: data, mountPath: /var/lib/metastore}
+  - {name: tmp, mountPath: /tmp}
+  {{- range $name, $secret := include "metastore.secrets" . | fromYaml }}
+  - {name: {{ $name }}, mountPath: /etc/metastore/{{ $name }}, readOnly: true}
+  {{- end }}
+  {{- range .Values.extraVolumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{- define "metastore.volumes" -}}
+- {name: tmp, emptyDir: {}}
+{{- range $name, $secret := include "metastore.secrets" . | fromYaml }}
+- {name: {{ $name }}, secret: {secretName: {{ quote $secret }}, defaultMode: 288}} # 0440
+{{- end }}
+{{- range .Values.extraVolumes }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* Maps each directory in /etc/metastore to its Secret. */}}
+{{- define "metastore.secrets" -}}
+{{- range $name, $secret := dict "client" .Values.tls.clientSecret "peer" .Values.tls.peerSecret "s3" .Values.s3.caSecret }}
+{{- with $secret }}
+{{ $name }}: {{ quote . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "metastore.s3Args" -}}
+{{- with .Values.s3.endpoint }}
+- {{ print "--backup-s3-endpoint=" . | quote }}
+{{- end }}
+{{- with .Values.s3.region }}
+- {{ print "--backup-s3-region=" . | quote }}
+{{- end }}
+{{- if .Values.s3.caSecret }}
+- --backup-s3-ca-file=/etc/metastore/s3/ca.crt
+{{- end }}
+{{- end }}

@@ -1,0 +1,85 @@
+# The release's name is also the name of the StatefulSet and of the client Service.
+image: localhost/metastore:dev
+imagePullSecrets: []
+
+# New members join by themselves. Before you lower this, remove the members: see "Scale down" in the runbook.
+replicas: 3
+
+# The memory limit is also the member's memory budget.
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+  limits: {memory: 1Gi}
+
+# The database size at which writes stop, in Mi, Gi or Ti.
+quota: 2Gi
+
+volume:
+  # By default 7 times the quota plus 6Gi, which covers the state, a snapshot, the Raft log and the cache's spill file.
+  # Kubernetes cannot change these settings of an existing StatefulSet: see "Out of space" in the runbook.
+  size: ""
+  storageClass: ""
+
+compaction:
+  # "quota" discards history only when the quota or the volume is nearly full.
+  # "periodic" and "revision" need a retention, such as 1h or 10000. A retention of 0 turns them off.
+  mode: quota
+  retention: ""
+
+# Secrets with tls.crt, tls.key and ca.crt, as cert-manager writes them. Each one requires certificates from callers.
+tls:
+  # For NAME.NAMESPACE.svc and *.NAME-peers.NAMESPACE.svc.
+  clientSecret: ""
+  # From a CA that signs only members, with the usages serverAuth and clientAuth, for *.NAME-peers.NAMESPACE.svc and
+  # *.NAME-peers.NAMESPACE.svc.cluster.local. It changes the peer URLs, so set it at the installation or with a restore.
+  peerSecret: ""
+
+backup:
+  # s3://bucket/prefix turns the continuous backup on.
+  url: ""
+  retention: 24h
+
+# For the backup and for a restore.
+s3:
+  endpoint: ""
+  region: ""
+  # A Secret of variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. For a role, set serviceAccountName.
+  credentialsSecret: ""
+  # A Secret with the endpoint's ca.crt.
+  caSecret: ""
+
+# A PodMonitor and the alert rules, for the Prometheus Operator.
+monitoring:
+  enabled: false
+  # The labels by which your Prometheus selects them.
+  labels: {}
+  # The alerts link to the sections of this page.
+  runbookUrl: docs/operations/runbook.md
+
+serviceAccountName: ""
+nodeSelector: {}
+tolerations: []
+extraArgs: []
+# These three also apply to a restore.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# The rest is for single steps of the runbook. Pass it with --set, and never keep it in a values file.
+
+# Stops all members and keeps their volumes.
+stopped: false
+
+# Runs only the pod with this ordinal, with --force-new-cluster.
+survivor: null
+
+# Stops all members, and runs a Job for each volume. The Job keeps the previous data as data.~N~.
+restore:
+  # A new name for every restore.
+  token: ""
+  # Either a snapshot, as an s3:// URL or a path in extraVolumeMounts,
+  snapshot: ""
+  # or a revision of the continuous backup at restore.backup, which defaults to backup.url.
+  revision: null
+  backup: ""
+  # Such as --bump-revision=1000000000 and --mark-compacted.
+  extraArgs: []

@@ -1,0 +1,116 @@
+# Three members without TLS or authentication. Set the image, and see docs/operations/security.md before storing real data.
+apiVersion: v1
+kind: Service
+metadata:
+  name: metastore-peers
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # members must find each other to become ready
+  selector: {app: metastore}
+  ports:
+    - {name: peer, port: 2380}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: metastore
+spec:
+  selector: {app: metastore}
+  ports:
+    - {name: client, port: 2379}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: metastore
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: metastore}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: metastore
+spec:
+  replicas: 3
+  serviceName: metastore-peers
+  podManagementPolicy: Parallel # no member is ready without a quorum
+  selector:
+    matchLabels: {app: metastore}
+  template:
+    metadata:
+      labels: {app: metastore}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: metastore}
+      containers:
+        - name: metastore
+          image: localhost/metastore:dev
+          env:
+            - name: POD
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            - name: DOMAIN
+              value: metastore-peers.$(NAMESPACE).svc
+          args:
+            - --name=$(POD)
+            - --data-dir=/var/lib/metastore/data
+            - --listen-client-urls=http://0.0.0.0:2379
+            - --listen-peer-urls=http://0.0.0.0:2380
+            - --listen-metrics-urls=http://0.0.0.0:2381
+            - --advertise-client-urls=http://$(POD).$(DOMAIN):2379
+            - --initial-advertise-peer-urls=http://$(POD).$(DOMAIN):2380
+            - --initial-cluster=metastore-0=http://metastore-0.$(DOMAIN):2380,metastore-1=http://metastore-1.$(DOMAIN):2380,metastore-2=http://metastore-2.$(DOMAIN):2380
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          startupProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
+          livenessProbe:
+            httpGet: {path: /livez, port: metrics}
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 500m, memory: 1Gi}
+            limits: {memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/metastore}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}

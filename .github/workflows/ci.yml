@@ -29,6 +29,8 @@ jobs:
         with:
           node-version: 22
       - run: .ci/run
+      - name: Run the runbook, which .ci/run skips without root
+        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/runbook
 
   macos:
     runs-on: macos-15

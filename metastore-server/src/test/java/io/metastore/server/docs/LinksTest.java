@@ -19,6 +19,24 @@ class LinksTest {
     }
 
     @Test
+    void everyAlertLinksToARunbookSectionThatNamesIt() {
+        String[] rules = Repository.read(
+                        Repository.ROOT.resolve("metastore-server/src/main/dist/monitoring/alerts.yml"))
+                .split("- alert: MetaStore", -1);
+        Page runbook = Page.read(Repository.ROOT.resolve("docs/operations/runbook.md"));
+        List<Page> sections = Stream.of(runbook.text().split("(?m)^(?=## )", -1))
+                .map(text -> new Page(runbook.file(), text))
+                .toList();
+
+        assertThat(Stream.of(rules).skip(1)).isNotEmpty().allSatisfy(rule -> assertThat(sections)
+                .filteredOn(section -> section.anchors().stream()
+                        .anyMatch(anchor -> rule.contains("runbook_url: " + runbook + "#" + anchor + "\n")))
+                .singleElement()
+                .satisfies(section -> assertThat(section.text())
+                        .containsPattern("\\b" + rule.substring(0, rule.indexOf('\n')) + "\\b")));
+    }
+
+    @Test
     void detectsMissingFilesAndAnchors(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(
                 directory.resolve("a.md"),

@@ -58,6 +58,7 @@ class UpgradeIT {
             load.start();
             goBackAndForth(cluster, flags, () -> awaitWrites(load, 3));
             EventLog history = check(load, 3);
+            assertOneIdentity(cluster);
 
             assertRestores(backup, history, current);
             if (LEVEL >= FeatureLevel.STANDBY) {
@@ -104,6 +105,16 @@ class UpgradeIT {
             }
             changes.rollBack();
             changes.upgrade();
+        }
+    }
+
+    private static void assertOneIdentity(ProcessCluster cluster) throws Exception {
+        Path first = cluster.member(0).dataDir().resolve("member/history");
+        for (ProcessMember member : cluster.members()) {
+            Eventually.answer(TIMEOUT, () -> assertThat(member.dataDir().resolve("member/history"))
+                    .content()
+                    .startsWith("committed")
+                    .isEqualTo(Files.readString(first)));
         }
     }
 

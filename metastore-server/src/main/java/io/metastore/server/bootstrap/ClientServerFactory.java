@@ -68,6 +68,7 @@ final class ClientServerFactory {
     private static final long LEASE_BYTES = 400;
     private static final long GATEWAY_WARMUP_DELAY_SECONDS = 1;
     private static final int READ_QUEUE = 10_000;
+    private static final int HASH_QUEUE = 64;
     private static final int DEFRAG_QUEUE = 64;
     private static final int CONSOLE_QUEUE = 256;
 
@@ -188,6 +189,7 @@ final class ClientServerFactory {
                                 lanes.longReads().newClient(),
                                 urgentReaders,
                                 threads.admin(),
+                                threads.pool("hash", 1, HASH_QUEUE),
                                 defrag,
                                 threads.timer()),
                         headers,

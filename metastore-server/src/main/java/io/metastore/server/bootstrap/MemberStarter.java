@@ -94,6 +94,7 @@ final class MemberStarter {
 
     private static final int NAME_LOOKUP_QUEUE = 64;
     private static final int STANDBY_STATUS_QUEUE = 256;
+    private static final int HASH_CHECK_QUEUE = 64;
     private static final int PROMOTION_QUEUE = 4;
 
     private final ServerConfig config;
@@ -182,7 +183,7 @@ final class MemberStarter {
                 ClusterIds.ofInitialMember(
                         texts(config.advertisePeerUrls()),
                         config.initialCluster().token()));
-        EtcdImport.runIfNeeded(config);
+        importFromEtcd();
         DataDirectory data = closer.register(DataDirectory.open(config.dataDir()));
         LogScan logScan = scanLog(data);
         ClientListeners listeners = ClientListeners.reserve(config, closer);
@@ -190,6 +191,9 @@ final class MemberStarter {
         WaitingProbes probes = closer.register(new WaitingProbes());
         closer.register(threads);
         Bootstrap bootstrap = bootstrap(data, listeners, dialer, probes);
+        if (config.corruptionChecks().atStart()) {
+            probes.start(config, listeners, threads.prefix());
+        }
         Instrumentation instrumentation = Instrumentation.start(config.slow().apply(), threads);
         Storage storage = openStorage(data);
         EngineMetrics.bind(instrumentation.metrics(), storage.engine());
@@ -262,6 +266,18 @@ final class MemberStarter {
         return Bootstrap.automatically(config, data, dialer, names, threads.prefix(), closing::isDone);
     }
 
+    /** A large import takes minutes, during which the liveness probe must pass. */
+    private void importFromEtcd() throws IOException, StartException {
+        try (WaitingProbes probes = new WaitingProbes()) {
+            if (DataDirectory.belongsToEtcd(config.dataDir())) {
+                ClientListeners listeners = ClientListeners.reserve(config, closer);
+                listeners.clients().close();
+                probes.start(config, listeners, threads.prefix());
+            }
+            EtcdImport.runIfNeeded(config);
+        }
+    }
+
     /** Null if the log can still change: a forced start appends to it, and a linked log is not locked yet. */
     private @Nullable LogScan scanLog(DataDirectory data) {
         return config.forceNewCluster()
@@ -315,7 +331,8 @@ final class MemberStarter {
                 joins));
         host.faults().attach(network);
         ProposalService.refuseMeanwhile(network);
-        PeerHashes hashes = new PeerHashes(state, network, threads.admin(), config.requestTimeout());
+        PeerHashes hashes = new PeerHashes(
+                state, network, threads.pool("hash-check", 1, HASH_CHECK_QUEUE), config.requestTimeout());
         return new Peers(cluster, network, dataLossDetector, hashes, history, joins);
     }
 

@@ -19,7 +19,7 @@ final class WaitingProbes implements AutoCloseable {
 
     void start(ServerConfig config, ClientListeners listeners, String threadPrefix) throws IOException {
         List<Listener> metrics = listeners.metrics().listeners();
-        if (metrics.isEmpty()) {
+        if (metrics.isEmpty() || server != null) {
             return;
         }
         GrpcServer.Settings settings = new GrpcServer.Settings(

@@ -81,7 +81,8 @@ public final class Services {
      * @param largeReads runs reads whose response may have the largest size
      * @param readers helps to hash snapshots
      * @param urgentReaders runs reads that must not queue behind large ones
-     * @param admin runs long operations: hashes and snapshots
+     * @param admin runs snapshots
+     * @param hashes runs clients' hashes, which take minutes on a large store
      * @param defrag runs defragmentation, so that it delays nothing else
      */
     public record Pools(
@@ -90,6 +91,7 @@ public final class Services {
             Executor readers,
             FairLane urgentReaders,
             Executor admin,
+            Executor hashes,
             Executor defrag,
             ScheduledExecutorService timer) {}
 
@@ -285,7 +287,7 @@ public final class Services {
                 parts.gate(),
                 parts.pools().readers(),
                 parts.pools().admin(),
-                parts.pools().admin(),
+                parts.pools().hashes(),
                 parts.pools().defrag(),
                 parts.headers(),
                 parts.access(),

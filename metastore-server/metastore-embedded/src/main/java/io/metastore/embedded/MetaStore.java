@@ -314,6 +314,7 @@ public final class MetaStore implements AutoCloseable {
             try {
                 return store.ready.get();
             } catch (ExecutionException failed) {
+                store.close();
                 throw startupFailure(failed);
             } catch (InterruptedException interrupted) {
                 store.close();

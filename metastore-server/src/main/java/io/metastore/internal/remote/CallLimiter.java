@@ -71,7 +71,7 @@ public final class CallLimiter {
         if (waitingBytes == 0 && tryAdmit(call)) {
             return true;
         }
-        if (!call.requiresLeader() && leaderless.isEmpty() && inLeaderlessSlots.size() < LEADERLESS_SLOTS) {
+        if (!call.requiresLeader() && leaderless.isEmpty() && inLeaderlessSlots.size() < leaderlessSlots()) {
             inLeaderlessSlots.add(call);
             return true;
         }
@@ -85,6 +85,11 @@ public final class CallLimiter {
         }
         waitingBytes += call.bytes();
         return false;
+    }
+
+    /** With few streams, most of those beyond the calls must stay free for probes, logins and watches. */
+    private int leaderlessSlots() {
+        return Math.min(LEADERLESS_SLOTS, (maxStreams - maxCalls) / 4);
     }
 
     private boolean tryAdmit(UnaryCall<?, ?> call) {
@@ -130,7 +135,7 @@ public final class CallLimiter {
     }
 
     private synchronized @Nullable UnaryCall<?, ?> admitNext() {
-        if (!leaderless.isEmpty() && inLeaderlessSlots.size() < LEADERLESS_SLOTS) {
+        if (!leaderless.isEmpty() && inLeaderlessSlots.size() < leaderlessSlots()) {
             UnaryCall<?, ?> next = leaderless.iterator().next();
             dequeue(next);
             inLeaderlessSlots.add(next);

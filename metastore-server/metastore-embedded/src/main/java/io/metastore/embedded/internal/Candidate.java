@@ -186,14 +186,14 @@ final class Candidate implements Leadership, Futures.Releasable {
                 deleted.complete(null);
             }
         };
-        return ResumingWatch.open(rpc, new Keys(watched, ByteString.EMPTY), fromRevision, listener)
+        return ResumingWatch.openInternal(rpc, new Keys(watched, ByteString.EMPTY), fromRevision, listener)
                 .thenCompose(opened -> {
                     watch = opened;
                     deleted.thenRun(opened::close);
                     if (lease.lifetime().isDone()) {
                         opened.close();
                     }
-                    return opened.whenClosed();
+                    return opened.whenClosedInternally();
                 });
     }
 

@@ -38,8 +38,10 @@ public final class ClientRuntime implements AutoCloseable {
     private final CallTimer timer = new CallTimer(daemons("timer"));
     /** Has at most one task for each watch stream, and never runs application code. */
     private final ExecutorService streams = Executors.newCachedThreadPool(daemons("stream"));
-    /** Reports acquired and lost locks, lost leases, closed watches and connection states. */
+    /** Reports acquired locks, closed watches and connection states. */
     private final ExecutorService listeners = new ListenerPool(daemons("listener"), timer, new AbortPolicy());
+    /** Reports lost locks and leases, which must not wait for the work that holders do in other listeners. */
+    private final ExecutorService losses = new ListenerPool(daemons("loss"), timer, new AbortPolicy());
     /** A fork-join pool adds a thread while a callback waits for another request. */
     private final ExecutorService callbacks =
             new ForkJoinPool(Math.max(4, Runtime.getRuntime().availableProcessors()), CallbackThread::new, null, true);
@@ -90,6 +92,15 @@ public final class ClientRuntime implements AutoCloseable {
 
     void runListener(Runnable task) {
         execute(listeners, task);
+    }
+
+    void reportLoss(Runnable task) {
+        execute(losses, task);
+    }
+
+    /** Runs a short step of the library itself, however many listeners are blocked. Discards it after {@link #close}. */
+    void runStep(Runnable task) {
+        schedule(Duration.ZERO, task);
     }
 
     void runCallback(Runnable task) {
@@ -143,7 +154,7 @@ public final class ClientRuntime implements AutoCloseable {
         abortAll();
         timer.close();
         List.copyOf(revocations).forEach(revocation -> revocation.complete(null));
-        List.of(streams, watchListeners, listeners, callbacks).forEach(ExecutorService::shutdown);
+        List.of(streams, watchListeners, listeners, losses, callbacks).forEach(ExecutorService::shutdown);
     }
 
     /**
@@ -157,7 +168,7 @@ public final class ClientRuntime implements AutoCloseable {
             return; // a listener must not wait for itself
         }
         long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
-        for (ExecutorService pool : List.of(timer.executor(), streams, watchListeners, listeners, callbacks)) {
+        for (ExecutorService pool : List.of(timer.executor(), streams, watchListeners, listeners, losses, callbacks)) {
             var unused = Uninterruptibles.awaitTerminationUninterruptibly(
                     pool, deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
         }

@@ -150,7 +150,7 @@ final class GrantedLease implements Lease, Futures.Releasable {
     @Override
     public CompletableFuture<Void> whenLost() {
         checkDeadline();
-        return Futures.observe(lifetime.exceptionally(closed -> null), rpc.runtime()::runListener);
+        return Futures.observe(lifetime.exceptionally(closed -> null), rpc.runtime()::reportLoss);
     }
 
     @Override

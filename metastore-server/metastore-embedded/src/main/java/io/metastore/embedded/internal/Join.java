@@ -56,7 +56,7 @@ public final class Join {
     }
 
     /**
-     * Blocks until the member is in the member list, and starts it in the background. It is ready once it votes.
+     * Blocks until the member is in the member list. Once started, it is ready when it votes.
      *
      * @param isTemporary whether the data directory is discarded, so that no later start can complete this join
      */

@@ -7,11 +7,11 @@ import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -84,7 +84,9 @@ public final class LocalMember implements AutoCloseable {
     public void leave(Admin admin) {
         admin.remove(control.memberId());
         // It stops itself once the remaining members no longer need its vote.
-        Futures.await(terminated.copy().completeOnTimeout(null, LEAVE_SECONDS, TimeUnit.SECONDS));
+        if (Futures.awaitQuietly(terminated, Duration.ofSeconds(LEAVE_SECONDS))) {
+            Futures.await(terminated);
+        }
         close();
     }
 

@@ -2,7 +2,7 @@ package io.metastore.embedded.internal;
 
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.util.concurrent.MoreExecutors;
+import com.google.common.util.concurrent.ExecutionSequencer;
 import io.metastore.api.rpc.Event;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
@@ -17,6 +17,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -61,7 +62,8 @@ final class ResumingWatch implements Watch, Futures.Releasable {
 
     private record Batch(List<Event> events, long bytes, long receivedNanos) {}
 
-    private ResumingWatch(Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Consumer<Event> listener) {
+    private ResumingWatch(
+            Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Executor threads, Consumer<Event> listener) {
         if (fromRevision < 0) {
             throw new IllegalArgumentException("the revision must not be negative: " + fromRevision);
         }
@@ -70,7 +72,11 @@ final class ResumingWatch implements Watch, Futures.Releasable {
         this.wantsPrevious = wantsPrevious;
         this.cursor = new WatchCursor(fromRevision, rpc.runtime().scanOrigins().clusterOf(keys, fromRevision - 1));
         this.listener = listener;
-        this.deliveries = MoreExecutors.newSequentialExecutor(rpc.runtime().watchListeners());
+        // Each batch queues for a thread again, so that busy watches cannot keep all threads.
+        ExecutionSequencer inOrder = ExecutionSequencer.create();
+        this.deliveries = task -> {
+            var unused = inOrder.submit(Executors.callable(task), threads);
+        };
         this.lifetime = rpc.runtime().newLifetime();
         this.group = rpc.watches().assign(keys, lifetime);
     }
@@ -83,6 +89,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
                         keys,
                         fromRevision,
                         false,
+                        rpc.runtime().watchListeners(),
                         event -> listener.accept(rpc.namespace().event(event)))
                 .start();
     }
@@ -94,8 +101,27 @@ final class ResumingWatch implements Watch, Futures.Releasable {
                         keys,
                         fromRevision,
                         true,
+                        rpc.runtime().watchListeners(),
                         event -> listener.accept(rpc.namespace().change(event)))
                 .start();
+    }
+
+    /** Opens a watch of the library itself, whose listener must not block. It needs no thread of the application's listeners. */
+    static CompletableFuture<ResumingWatch> openInternal(
+            Rpc rpc, Keys keys, long fromRevision, Consumer<WatchEvent> listener) {
+        ResumingWatch watch = new ResumingWatch(
+                rpc,
+                keys,
+                fromRevision,
+                false,
+                rpc.runtime()::runStep,
+                event -> listener.accept(rpc.namespace().event(event)));
+        return watch.start().thenApply(registered -> watch);
+    }
+
+    /** Like {@link #whenClosed}, for the library's own next step. */
+    CompletableFuture<Void> whenClosedInternally() {
+        return Futures.observe(lifetime.copy(), rpc.runtime()::runStep);
     }
 
     private CompletableFuture<Watch> start() {

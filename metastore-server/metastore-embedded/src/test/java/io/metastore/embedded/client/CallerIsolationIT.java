@@ -55,6 +55,35 @@ class CallerIsolationIT {
         }
     }
 
+    @Test
+    void lockPassesOnAndItsLossIsReportedWhileAllListenerThreadsAreBlocked() throws Exception {
+        try (TestCluster cluster = TestCluster.start(1)) {
+            MetaStoreClient client = cluster.client();
+            CountDownLatch blocked = new CountDownLatch(512);
+            CountDownLatch released = new CountDownLatch(1);
+            start(600, i -> client.async().watch("k", event -> {
+                        blocked.countDown();
+                        Uninterruptibles.awaitUninterruptibly(released);
+                    }))
+                    .forEach(CompletableFuture::join);
+            try {
+                client.put("k", "");
+                blocked.await();
+                Lock first = client.lock("x");
+                CompletableFuture<Lock> second = client.async().lock("x");
+                await(() -> client.count(Query.prefix("x/")) == 2);
+
+                first.close();
+                CompletableFuture<Void> lost = second.get().whenLost();
+                client.deletePrefix("x/");
+
+                lost.get();
+            } finally {
+                released.countDown();
+            }
+        }
+    }
+
     private static void work(Set<Thread> threads, CountDownLatch done) {
         threads.add(Thread.currentThread());
         synchronized (threads) {

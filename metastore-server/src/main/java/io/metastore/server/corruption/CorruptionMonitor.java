@@ -63,7 +63,6 @@ public final class CorruptionMonitor {
      * Maintenance thread: starts a comparison of the compaction hashes, on the leader.
      */
     public void compareCompactions() {
-        state.store().compactor().hashAll();
         if (compactions.isDone()) {
             compactions = ifLeader("compactions", this::compactions);
         }

@@ -45,6 +45,7 @@ public final class PeerHashes {
     /** A peer that hashes more slowly than this has a stalled disk. */
     private static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
+    private static final long OLDER_RELEASE_HASHED_KEYS = 1_000_000;
     private static final long RETRY_MILLIS = 20;
     /** No member has this ID. */
     private static final long SELF = 0;
@@ -133,7 +134,11 @@ public final class PeerHashes {
             boolean rejected = causeOf(failure) instanceof PeerException known
                     && known.kind() == PeerException.Kind.UNKNOWN
                     && System.nanoTime() - start < timeout.toNanos() / 2;
-            return rejected ? peers.call(member, HASH_KV, query, timeout) : CompletableFuture.failedFuture(failure);
+            // That release stores no compaction hash of a large store, and would read all of it for each request.
+            boolean futile = method.equals(COMPACTION_HASH) && state.store().liveKeys() >= OLDER_RELEASE_HASHED_KEYS;
+            return rejected && !futile
+                    ? peers.call(member, HASH_KV, query, timeout)
+                    : CompletableFuture.failedFuture(failure);
         });
     }
 

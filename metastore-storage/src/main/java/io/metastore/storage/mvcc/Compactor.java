@@ -242,7 +242,12 @@ public final class Compactor implements AutoCloseable {
     /** A large store skips the hash if the next compaction is already waiting, so that erasing cannot fall behind. */
     private boolean needsHash(Job job) {
         boolean isSmall = store.size().inUse() <= MAX_ALWAYS_HASHED_BYTES;
-        return job.hashed() && (isSmall || (hashesAll && store.compactedRevision() == job.to()));
+        boolean wanted = job.hashed() && (isSmall || hashesAll);
+        if (wanted && !isSmall && store.compactedRevision() != job.to()) {
+            LOG.warn("compaction hash check did not run: the next compaction is waiting revision={}", job.to());
+            return false;
+        }
+        return wanted;
     }
 
     private boolean isObsolete(Job job) {

@@ -81,7 +81,7 @@ public final class Hashes {
             ReadTxn txn = ReadTxn.begin(store);
             try (EngineSnapshot snapshot = store.rows().snapshot()) {
                 // A compaction publishes its revision before it erases.
-                if (store.compactedRevision() == txn.compactedRevision()) {
+                if (store.compactedRevision() == txn.compactedRevision() && txn.revision() >= txn.compactedRevision()) {
                     T result = hash.apply(txn, snapshot);
                     if (!txn.isReplaced()) {
                         return result;

@@ -53,7 +53,7 @@ import io.metastore.server.replication.TimeoutCause;
 import io.metastore.server.scheduler.WritePacer;
 import io.metastore.server.standby.Standby;
 import io.metastore.server.tls.PeerClientTls;
-import io.metastore.storage.cluster.ClusterIds;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
@@ -177,12 +177,7 @@ final class MemberStarter {
     /** Starts the member and returns when it serves clients. */
     RunningMember build()
             throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
-        MisplacedRestore.check(
-                config.dataDir(),
-                config.initialCluster().automatic(),
-                ClusterIds.ofInitialMember(
-                        texts(config.advertisePeerUrls()),
-                        config.initialCluster().token()));
+        MisplacedRestore.check(config.dataDir(), config.initialCluster().automatic());
         importFromEtcd();
         DataDirectory data = closer.register(DataDirectory.open(config.dataDir()));
         LogScan logScan = scanLog(data);
@@ -270,9 +265,14 @@ final class MemberStarter {
     private void importFromEtcd() throws IOException, StartException {
         try (WaitingProbes probes = new WaitingProbes()) {
             if (DataDirectory.belongsToEtcd(config.dataDir())) {
-                ClientListeners listeners = ClientListeners.reserve(config, closer);
-                listeners.clients().close();
-                probes.start(config, listeners, threads.prefix());
+                try {
+                    ClientListeners listeners = ClientListeners.reserve(config, closer);
+                    listeners.clients().close();
+                    probes.start(config, listeners, threads.prefix());
+                } catch (IOException busy) {
+                    // The import reports an etcd that is still running, and the start any other owner of the port.
+                    LOG.debug("importing without probes", busy);
+                }
             }
             EtcdImport.runIfNeeded(config);
         }
@@ -293,6 +293,9 @@ final class MemberStarter {
         MvccConfig storeConfig = memory.store();
         StateMachine state = closer.register(StateMachine.open(engine, storeConfig));
         LOG.debug("state opened revision={} appliedIndex={}", state.store().currentRevision(), state.appliedIndex());
+        if (!config.corruptionChecks().compactionsEvery().isZero()) {
+            state.store().compactor().hashAll();
+        }
         state.store().compactor().start();
         WatchHub hub = startWatchHub(state);
         ExpiryQueue expiry = new ExpiryQueue(System::nanoTime);
@@ -530,10 +533,14 @@ final class MemberStarter {
 
     /** Reads whether this member has served from this data directory. Must run before peers can connect. */
     private DataLossDetector dataLossDetector(DataDirectory data, StateMachine state, boolean bootstrappedAlone)
-            throws IOException {
+            throws IOException, StartException {
         // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
         boolean begins = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
-        if (begins && !bootstrappedAlone) {
+        // A restore that is repeated for one member gives it the ID of a voter, without that voter's log.
+        boolean restoredWithPeers = state.members().members().size() > 1
+                && LevelServices.isRestored(state)
+                && Identity.levelOf(data) < FeatureLevel.PROFILES;
+        if ((begins && !bootstrappedAlone) || restoredWithPeers) {
             data.noteNew();
         }
         return new DataLossDetector(

@@ -189,7 +189,8 @@ public final class HistoryKeeper {
     private void checkVoters(Replica replica) {
         Set<Long> voters = replica.raft().members().voters();
         List<String> others = replica.peers().peersWithOtherHistory().stream()
-                .filter(voters::contains)
+                // A copy of a connected member can present another history under its ID.
+                .filter(peer -> voters.contains(peer) && !replica.peers().isConnected(peer))
                 .map(Long::toHexString)
                 .sorted()
                 .toList();

@@ -25,9 +25,8 @@ public final class MisplacedRestore {
      * so anything but an unused restore in the parent itself is only a warning, as long as the start is not automatic.
      *
      * @param automatic whether the member runs with {@code --initial-cluster-state=auto}
-     * @param memberId this member's ID as an initial member
      */
-    public static void check(Path dataDir, boolean automatic, long memberId) throws StartException {
+    public static void check(Path dataDir, boolean automatic) throws StartException {
         Path own = dataDir.toAbsolutePath().normalize();
         Path parent = own.getParent();
         if (parent == null || Files.exists(identityIn(own)) || DataDirectory.belongsToEtcd(own)) {
@@ -41,8 +40,7 @@ public final class MisplacedRestore {
         }
         for (Path other :
                 Stream.concat(entries(parent).stream(), entries(own).stream()).toList()) {
-            if (isUnusedRestore(other)
-                    && Identity.load(identityIn(other)).identity().memberId() == memberId) {
+            if (isUnusedRestore(other)) {
                 report(own, other, automatic);
             }
         }

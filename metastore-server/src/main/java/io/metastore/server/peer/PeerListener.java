@@ -240,6 +240,11 @@ final class PeerListener implements AutoCloseable {
         }
         Status byHistory = refusalByHistory(headers.from(), theirs);
         if (byHistory != null) {
+            HistoryClaim own = cluster.history();
+            if (own != null && own.committed() && headers.to() == self && headers.toHasServed()) {
+                // A sole initial member that has lost its data learns of it only from this caller.
+                var unused = cluster.remembersServing(headers.from());
+            }
             return byHistory;
         }
         if (headers.to() != self) {

@@ -19,14 +19,17 @@ import io.metastore.api.rpc.MoveLeaderRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.SnapshotRequest;
+import io.metastore.server.MemberControl;
 import io.metastore.server.cluster.LocalCluster.LocalMember;
 import io.metastore.server.config.Flag;
 import io.metastore.server.process.Eventually;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -348,6 +351,30 @@ class MembershipTest {
                 .as("data written since the loss does not allow a rejoin")
                 .cause()
                 .hasMessageContaining("its data is gone");
+    }
+
+    @Test
+    void soleInitialMemberThatLostItsDataStopsEvenIfItHasBegunAnotherHistory() throws Exception {
+        start(1);
+        LocalMember initial = cluster.awaitLeader();
+        add(initial, "m2");
+        LocalMember other = cluster.join("m2");
+        other.put("so it knows that the founder has served");
+        MemberControl links = new MemberControl(other.server());
+        links.blockPeers(Set.of(URI.create(initial.peerUrl())));
+        cluster.stop(initial);
+        Files.move(directory.resolve("m1"), directory.resolve("lost"));
+        LocalMember empty = cluster.join(
+                "m1", Map.of(Flag.INITIAL_CLUSTER, "m1=" + initial.peerUrl(), Flag.INITIAL_CLUSTER_STATE, "new"));
+        empty.put("in another history");
+
+        links.blockPeers(Set.of());
+
+        assertThatThrownBy(() -> empty.server().whenTerminated().get(30, TimeUnit.SECONDS))
+                .cause()
+                .hasMessageContaining("its data is gone");
+        cluster.stop(other);
+        cluster.failures.clear();
     }
 
     /** The member's state is empty after the restart, so only its log shows that it has peers. */

@@ -22,13 +22,13 @@ class MisplacedRestoreTest {
         }
     }
 
-    private void assertStarts(boolean automatic, long member) {
-        assertThatCode(() -> MisplacedRestore.check(volume.resolve("data"), automatic, member))
+    private void assertStarts(boolean automatic) {
+        assertThatCode(() -> MisplacedRestore.check(volume.resolve("data"), automatic))
                 .doesNotThrowAnyException();
     }
 
     private void assertRefused(boolean automatic, Path other) {
-        assertThatThrownBy(() -> MisplacedRestore.check(volume.resolve("data"), automatic, MEMBER))
+        assertThatThrownBy(() -> MisplacedRestore.check(volume.resolve("data"), automatic))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("set --data-dir=" + other + ",");
     }
@@ -39,21 +39,20 @@ class MisplacedRestoreTest {
         assertRefused(false, volume);
 
         restored(volume.resolve("data"), FeatureLevel.INITIAL);
-        assertStarts(true, MEMBER);
+        assertStarts(true);
     }
 
     @Test
     void memberThatHasRunInTheParentPreventsOnlyAnAutomaticStart() throws Exception {
         restored(volume, FeatureLevel.supported());
-        assertStarts(false, MEMBER);
+        assertStarts(false);
         assertRefused(true, volume);
     }
 
     @Test
-    void restoreBesideTheDirectoryPreventsOnlyAnAutomaticStartOfTheSameMember() throws Exception {
+    void restoreBesideTheDirectoryPreventsOnlyAnAutomaticStart() throws Exception {
         restored(volume.resolve("default.etcd"), FeatureLevel.INITIAL);
-        assertStarts(false, MEMBER);
-        assertStarts(true, MEMBER + 1);
+        assertStarts(false);
         assertRefused(true, volume.resolve("default.etcd"));
     }
 

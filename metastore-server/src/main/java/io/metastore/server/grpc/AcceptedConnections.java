@@ -23,8 +23,8 @@ final class AcceptedConnections extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext listener, Object accepted) {
-        open.add((Channel) accepted);
         listener.fireChannelRead(accepted);
+        open.add((Channel) accepted); // only now does it have the event loop that a stop needs
     }
 
     @Override

@@ -82,7 +82,7 @@
       CatchUpByKeyTest, KeyBrowserTest, KeyCountsTest, LessorTest, ModelTest, PrefixReaderTest, RocksEngineTest, SimulatorTest,
       SlowReaderTest, WatchRegressionTest, WatchThreadsTest,
       AdmissionTest, AuditLogTest, ChangedSettingsTest, ClientTlsTest, ClusterMetricsTest, ContinuousBackupTest, DiskSpaceTest,
-      DowngradeTest, Http2ClientsTest, LeaderChangeTest,
+      DowngradeTest, Http2ClientsTest, LaggingFollowerTest, LeaderChangeTest,
       LivenessTest, LocalClusterTest, LostVolumesTest, MemberProfilesTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
       PeerTlsTest, RestrictedBucketTest, RevisionCheckerTest, S3ConnectionTest, S3StorageTest, SnapshotStreamTest,
       SourceAddressesTest, StandbyTest,

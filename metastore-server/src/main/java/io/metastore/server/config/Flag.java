@@ -398,7 +398,7 @@ public enum Flag {
             "compaction-batch-limit",
             "1000",
             "Maximum revisions deleted per compaction batch.",
-            none("compaction sizes its own batches")),
+            none("compaction erases 1,000 records at a time")),
     PEER_SKIP_CLIENT_SAN_VERIFICATION(
             FEATURES,
             BOOL,
@@ -441,7 +441,7 @@ public enum Flag {
             "snapshot-catchup-entries",
             "5000",
             "Log entries kept after a snapshot for lagging followers.",
-            none("log retention is based on size")),
+            none("log retention follows --snapshot-count and the store's size")),
 
     FORCE_NEW_CLUSTER(
             UNSAFE,
@@ -480,7 +480,7 @@ public enum Flag {
             UINT,
             "storage-write-buffer-bytes",
             "0",
-            "The part of RocksDB's memory for write buffers, at most three quarters and 256 MiB; 0 means half."),
+            "The part of RocksDB's memory for write buffers, at most three quarters and 256 MiB; 0 means up to half."),
     STORAGE_BACKGROUND_JOBS(
             METASTORE,
             UINT,

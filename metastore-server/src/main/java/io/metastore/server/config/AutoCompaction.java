@@ -30,7 +30,7 @@ public sealed interface AutoCompaction {
                         number ? Optional.of(Duration.ofHours(Long.parseLong(retention))) : GoDuration.parse(retention);
                 if (period.isEmpty()) {
                     problems.add("--auto-compaction-retention: not a number of hours or a duration: " + retention
-                            + "; expected " + Expected.DURATION);
+                            + "; expected " + FlagKind.EXPECTED_DURATION);
                     return new Off();
                 }
                 return period.get().isZero() ? new Off() : new Periodic(period.get());

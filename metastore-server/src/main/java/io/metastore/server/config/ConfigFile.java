@@ -290,9 +290,7 @@ final class ConfigFile {
         if (isSize && value instanceof String text && !text.isEmpty()) {
             return Optional.of(text);
         }
-        return wholeNumber(value)
-                .map(BigInteger::toString)
-                .or(() -> mismatch(key, Expected.valueOf(key, FlagKind.INT), value));
+        return wholeNumber(value).map(BigInteger::toString).or(() -> mismatch(key, FlagKind.INT.expected(key), value));
     }
 
     private Optional<String> durationAsText(String key, Object value) {
@@ -302,7 +300,7 @@ final class ConfigFile {
         }
         return value instanceof String text
                 ? Optional.of(text)
-                : mismatch(key, Expected.DURATION + ", or integer nanoseconds", value);
+                : mismatch(key, FlagKind.EXPECTED_DURATION + ", or integer nanoseconds", value);
     }
 
     private Optional<String> listAsText(String key, Object value) {

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** The value type of a flag, with Go's syntax and error messages (Go: package flag; etcd: pkg/flags). */
 public enum FlagKind {
@@ -32,6 +33,8 @@ public enum FlagKind {
     /** {@code exit} or {@code proxy}. */
     FALLBACK;
 
+    static final String EXPECTED_DURATION = "a duration such as 30s, 1h30m or 7d";
+
     private static final String SYNTAX = "parse error";
     private static final String RANGE = "value out of range";
     private static final int MAX_DIGITS = 80;
@@ -42,7 +45,32 @@ public enum FlagKind {
     /** Returns Go's error message for an invalid value, followed by a valid example, or empty. */
     Optional<String> problemWith(String flagName, String text) {
         return problemWith(Sizes.isSize(flagName) ? Sizes.forFlag(flagName, text) : text)
-                .map(problem -> problem + "; expected " + Expected.valueOf(flagName, this));
+                .map(problem -> problem + "; expected " + expected(flagName));
+    }
+
+    /** Describes the values of a flag for an error message, with an example that the flag accepts. */
+    String expected(String flagName) {
+        if (Sizes.isSize(flagName)) {
+            return Sizes.EXPECTED;
+        }
+        Flag flag = Flag.named(flagName).orElse(null);
+        String byDefault = flag == null ? "" : flag.defaultValue();
+        return switch (this) {
+            case BOOL -> "true or false";
+            case DURATION -> EXPECTED_DURATION;
+            case INT, UINT -> integerOf(flag) + " such as " + (byDefault.matches("[1-9]\\d*") ? byDefault : "4");
+            case URLS -> "URLs such as http://10.0.0.1:" + (flagName.contains("peer") ? "2380" : "2379");
+            case GATES -> "gates such as InitialCorruptCheck=true";
+            case TEXT, LIST, CLUSTER_STATE, FALLBACK -> "a value such as " + byDefault;
+        };
+    }
+
+    /** Names the unit of the flags that look as if they took a duration. */
+    private static String integerOf(@Nullable Flag flag) {
+        if (flag == Flag.HEARTBEAT_INTERVAL || flag == Flag.ELECTION_TIMEOUT) {
+            return "an integer of milliseconds";
+        }
+        return flag == Flag.AUTH_TOKEN_TTL ? "an integer of seconds" : "an integer";
     }
 
     private Optional<String> problemWith(String text) {

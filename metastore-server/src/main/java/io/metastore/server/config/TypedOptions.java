@@ -44,7 +44,8 @@ record TypedOptions(Options options, List<String> problems) {
             problems.add(
                     String.format(Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, min, max));
         } catch (NumberFormatException notANumber) {
-            problems.add("--%s: not %s: %s".formatted(flag.flagName(), Expected.valueOf(flag), text));
+            problems.add(
+                    "--%s: not %s: %s".formatted(flag.flagName(), flag.kind().expected(flag.flagName()), text));
         }
         return Math.max(min, 1);
     }

@@ -165,7 +165,7 @@ class FlagsIT {
             ProcessResult here = run(metastore(), wrong);
 
             assertThat(here.code()).as("%s", wrong).isEqualTo(etcdResult.code()).isEqualTo(2);
-            assertThat(here.err().lines().findFirst())
+            assertThat(here.err().lines().findFirst().map(FlagsIT::withoutExample))
                     .isEqualTo(etcdResult.err().lines().findFirst());
         }
     }
@@ -189,8 +189,13 @@ class FlagsIT {
             ProcessResult here = run(metastore(), wrong);
 
             assertThat(here.code()).as("%s", wrong).isEqualTo(etcdResult.code()).isEqualTo(1);
-            assertThat(errorIn(here.err())).isEqualTo(errorIn(etcdResult.err()));
+            assertThat(withoutExample(errorIn(here.err()))).isEqualTo(errorIn(etcdResult.err()));
         }
+    }
+
+    /** MetaStore appends a valid value to etcd's message. */
+    private static String withoutExample(String error) {
+        return error.replaceFirst("; expected .*", "");
     }
 
     private static String errorIn(String log) {

@@ -345,7 +345,8 @@ class MembershipTest {
                 .cause()
                 .hasMessageContaining("its data is gone");
 
-        cluster.members().stream().filter(member -> member != other).findFirst().ifPresent(cluster::stop);
+        // The other member stops too if it meets the history that the empty one has begun.
+        List.copyOf(cluster.members()).forEach(cluster::stop);
         cluster.failures.clear();
         assertThatThrownBy(() -> cluster.join("m1", originalFlags))
                 .as("data written since the loss does not allow a rejoin")

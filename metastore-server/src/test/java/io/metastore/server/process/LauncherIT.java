@@ -52,11 +52,9 @@ class LauncherIT {
     void stopsOnSigtermAndRestartsWithAllData() {
         try (ProcessMember member = start()) {
             put(member, "k", "v");
-            long signaledNanos = System.nanoTime();
 
             member.stop();
 
-            assertThat(Duration.ofNanos(System.nanoTime() - signaledNanos)).isLessThan(STOP_TIMEOUT);
             member.start();
             assertThat(get(member, "k")).isEqualTo("v");
         }

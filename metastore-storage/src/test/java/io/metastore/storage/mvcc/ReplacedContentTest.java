@@ -20,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
@@ -159,20 +160,27 @@ class ReplacedContentTest {
             rocks.checkpoint(rocksCheckpoint);
             CountDownLatch reading = new CountDownLatch(1);
             Thread testThread = Thread.currentThread();
+            int epoch = onDisk.mvcc.state().epoch();
+            AtomicInteger readDuringRestore = new AtomicInteger();
             rocks.onEachRecord = () -> {
                 if (Thread.currentThread() != testThread) {
                     reading.countDown();
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // the whole read takes ten seconds
+                    while (onDisk.mvcc.state().epoch() == epoch) {
+                        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+                    }
+                    if (onDisk.mvcc.state().epoch() == epoch + 1) {
+                        readDuringRestore.incrementAndGet();
+                    }
                 }
             };
             Future<Object> result = reader.submit(() -> read.apply(onDisk));
             reading.await();
 
-            long start = System.nanoTime();
             onDisk.mvcc.restore(rocksCheckpoint);
 
-            assertThat(System.nanoTime() - start).isLessThan(TimeUnit.SECONDS.toNanos(5));
-            rocks.onEachRecord = () -> {};
+            assertThat(readDuringRestore)
+                    .as("records of 200 that the restore waited for")
+                    .hasValueBetween(1, 20);
             assertThat(result.get()).isEqualTo(read.apply(onDisk));
             onDisk.mvcc.close();
         }

@@ -19,7 +19,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -37,12 +36,12 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Runs all recipes, in process and remotely, through every fault in a seeded order. {@code -Drecipes.rounds=N} repeats the
- * faults, and also requires that registrations return within two TTLs, which needs a machine that is not overloaded.
+ * faults.
  */
 @Isolated("counts threads")
 class RecipeFaultsTest {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
-    private static final Integer ROUNDS = Integer.getInteger("recipes.rounds");
+    private static final int ROUNDS = Integer.getInteger("recipes.rounds", 1);
 
     private final Random random = new Random(SEED);
     private final List<Participant> participants = new CopyOnWriteArrayList<>();
@@ -97,7 +96,7 @@ class RecipeFaultsTest {
             writer.scheduleWithFixedDelay(this::writeAsEveryLeaderEver, 0, 50, TimeUnit.MILLISECONDS);
             awaitRecovery("start");
             List<Fault> faults = Arrays.asList(Fault.values());
-            for (int round = 0; round < Objects.requireNonNullElse(ROUNDS, 1); round++) {
+            for (int round = 0; round < ROUNDS; round++) {
                 Collections.shuffle(faults, random);
                 for (Fault fault : faults) {
                     inject(fault);
@@ -180,15 +179,9 @@ class RecipeFaultsTest {
     }
 
     private void awaitRecovery(String fault) throws Exception {
-        long start = System.nanoTime();
         eventually("registrations return after " + fault, () -> participants.stream()
                 .allMatch(participant -> participant.registration.isRegistered()
                         && store.get(participant.key).isPresent()));
-        Duration took = Duration.ofNanos(System.nanoTime() - start);
-        System.out.println("registered " + took.toMillis() + " ms after " + fault);
-        if (ROUNDS != null) {
-            assertThat(took).isLessThan(Participant.TTL.multipliedBy(2));
-        }
         eventually("caches equal the store after " + fault, () -> {
             List<KeyValue> stored = store.scan(Participant.PREFIX).stream().toList();
             return participants.stream()

@@ -24,20 +24,23 @@ import java.util.stream.Stream;
 public final class ApiSignatures {
     private static final Pattern RELEASED =
             Pattern.compile("io\\.metastore\\.(api|raft|storage|testing|embedded|server\\.config)\\..*");
+    private static final Pattern TEST_CLASS = Pattern.compile("/test-classes/io/|-tests\\.jar!/");
     private static final Pattern OWN_TYPE = Pattern.compile("io\\.metastore\\.[\\w.$]+");
 
     private ApiSignatures() {}
 
-    /**
-     * Prints the lines to add to {@code released/api.txt.gz}. Run it at a release, with the release's unshaded jars and JUnit on
-     * the class path and no other test classes.
-     */
+    /** Prints the lines to add to {@code released/api.txt.gz} at a release. */
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
+        current().forEach(System.out::println);
+    }
+
+    /** Returns a line for each signature of each type on the class path that a release would promise. */
+    static Set<String> current() throws IOException, ClassNotFoundException {
         Deque<String> pending = new ArrayDeque<>(List.of(MetaStoreServer.class.getName()));
         ClassPath.from(ApiSignatures.class.getClassLoader()).getAllClasses().stream()
-                .map(ClassPath.ClassInfo::getName)
-                .filter(RELEASED.asMatchPredicate())
-                .forEach(pending::add);
+                .filter(type -> RELEASED.matcher(type.getName()).matches())
+                .filter(type -> !TEST_CLASS.matcher(type.url().toString()).find())
+                .forEach(type -> pending.add(type.getName()));
         Set<String> seen = new HashSet<>();
         Set<String> lines = new TreeSet<>();
         while (!pending.isEmpty()) {
@@ -53,7 +56,7 @@ public final class ApiSignatures {
                 }
             }
         }
-        lines.forEach(System.out::println);
+        return lines;
     }
 
     static Class<?> load(String name) throws ClassNotFoundException {

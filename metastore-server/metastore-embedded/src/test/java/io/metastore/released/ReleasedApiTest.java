@@ -3,12 +3,15 @@ package io.metastore.released;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.Message;
+import com.google.protobuf.MessageOrBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 
@@ -19,21 +22,55 @@ import org.junit.jupiter.api.Test;
 class ReleasedApiTest {
     @Test
     void everyReleasedTypeAndMemberStillExists() throws IOException {
-        try (InputStream in = new GZIPInputStream(getClass().getResourceAsStream("/released/api.txt.gz"))) {
-            List<String> released = new String(in.readAllBytes(), UTF_8).lines().toList();
+        List<String> released = released();
 
-            assertThat(released.size()).isGreaterThan(10_000);
-            assertThat(released)
-                    .contains(
-                            "io.metastore.embedded.MetaStore is a class",
-                            "io.metastore.embedded.client.Query is a class",
-                            "io.metastore.embedded.recipes.LeaderLatch is a class",
-                            "io.metastore.server.config.GoDuration is a class",
-                            "io.metastore.storage.mvcc.KeyBrowser is a class");
-            assertThat(broken(released))
-                    .as("released API that was removed or changed")
-                    .isEmpty();
+        assertThat(released.size()).isGreaterThan(10_000);
+        assertThat(released)
+                .contains(
+                        "io.metastore.embedded.MetaStore is a class",
+                        "io.metastore.embedded.client.Query is a class",
+                        "io.metastore.embedded.recipes.LeaderLatch is a class",
+                        "io.metastore.server.config.GoDuration is a class",
+                        "io.metastore.storage.mvcc.KeyBrowser is a class");
+        assertThat(broken(released))
+                .as("released API that was removed or changed")
+                .isEmpty();
+    }
+
+    @Test
+    void everyAdditionIsListed() throws Exception {
+        Set<String> added = new TreeSet<>(ApiSignatures.current());
+        released().forEach(added::remove);
+        added.removeIf(ReleasedApiTest::isGeneratedDetail);
+
+        try (InputStream in = getClass().getResourceAsStream("/released/api-additions.txt")) {
+            assertThat(added)
+                    .as("The next release promises these. Hide them, move them to an internal package, or list them in"
+                            + " api-additions.txt")
+                    .containsExactlyInAnyOrderElementsOf(lines(in));
         }
+    }
+
+    /** Of the code that protoc generates, only the messages and their field numbers are listed. */
+    private static boolean isGeneratedDetail(String line) {
+        String[] typeAndFact = line.split(" ", 2);
+        try {
+            Class<?> type = ApiSignatures.load(typeAndFact[0]);
+            return MessageOrBuilder.class.isAssignableFrom(type)
+                    && !(Message.class.isAssignableFrom(type) && typeAndFact[1].matches("is a class|.*_FIELD_NUMBER"));
+        } catch (ClassNotFoundException impossible) {
+            throw new AssertionError(impossible);
+        }
+    }
+
+    private static List<String> released() throws IOException {
+        try (InputStream in = new GZIPInputStream(ReleasedApiTest.class.getResourceAsStream("/released/api.txt.gz"))) {
+            return lines(in);
+        }
+    }
+
+    private static List<String> lines(InputStream in) throws IOException {
+        return new String(in.readAllBytes(), UTF_8).lines().toList();
     }
 
     @Test

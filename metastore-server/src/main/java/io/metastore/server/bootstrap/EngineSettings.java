@@ -9,6 +9,9 @@ import io.metastore.storage.engine.EngineConfig;
 
 /** Combines the storage flags with RocksDB's share of the memory budget. */
 final class EngineSettings {
+    /** A flush and two compactions, so that level 0 does not wait for a long compaction of the last level. */
+    private static final int MIN_JOBS = 3;
+
     private static final long MIB = 1 << 20;
     /** A compaction's buffers are outside the cache, so only a larger budget has headroom for more of them. */
     private static final long SHARE_PER_EXTRA_JOB = 16 * MIB;
@@ -40,7 +43,7 @@ final class EngineSettings {
         long jobsForCores = Math.min(MAX_DEFAULT_JOBS, MemoryBudget.of(config).cores() / CORES_PER_JOB);
         int jobs = tuning.backgroundJobs() > 0
                 ? tuning.backgroundJobs()
-                : (int) Math.max(defaults.backgroundJobs(), Math.min(maxJobs, jobsForCores));
+                : (int) Math.max(defaults.backgroundJobs(), Math.min(maxJobs, Math.max(MIN_JOBS, jobsForCores)));
         return new EngineConfig(
                 shareBytes,
                 writeBuffers,

@@ -26,6 +26,12 @@ final class HistoryCompression {
     /** The start of a file, from which its dictionary is sampled. Training one would triple the time of a flush. */
     private static final int DICTIONARY_SOURCE_BYTES = 1 << 20;
 
+    /**
+     * Files shrink by about the compression ratio. A compaction takes time by uncompressed bytes, and rewrites a whole
+     * file to erase a few of its records.
+     */
+    private static final int FILE_DIVISOR = 4;
+
     /** The size is checked this often while that many bytes are written. */
     private static final int CHECKS = 16;
 
@@ -35,11 +41,13 @@ final class HistoryCompression {
     private final ColumnFamilyHandle history;
     private final long largeBytes;
     private final int dictionaryBytes;
+    private final long fileBytes;
     private final AtomicLong bytesUntilCheck = new AtomicLong();
     private volatile boolean finished;
 
     HistoryCompression(RocksDB db, ColumnFamilyHandle history, EngineConfig config, long largeBytes) {
         this.dictionaryBytes = config.nativeBytes() < MIN_ENGINE_BYTES_FOR_DICTIONARIES ? 0 : DICTIONARY_BYTES;
+        this.fileBytes = Math.max(RocksFamilies.MIN_FILE_BYTES, RocksFamilies.fileBytes(config) / FILE_DIVISOR);
         this.db = db;
         this.history = history;
         this.largeBytes = largeBytes;
@@ -66,8 +74,9 @@ final class HistoryCompression {
 
     /** The binding's builder lacks these options, and writes compression types in a form that RocksDB rejects. */
     private MutableColumnFamilyOptions zstandard() throws ReflectiveOperationException {
-        String[] names = {"compression", "compression_opts"};
+        String[] names = {"target_file_size_base", "compression", "compression_opts"};
         String[] values = {
+            Long.toString(fileBytes),
             "kZSTD",
             "{level=1;max_dict_bytes=" + dictionaryBytes + ";max_dict_buffer_bytes=" + DICTIONARY_SOURCE_BYTES + "}"
         };

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
+import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
@@ -51,7 +52,12 @@ final class RocksDatabase implements AutoCloseable {
     /** Blob files with a smaller share of dead values are not worth rewriting. */
     private static final double MIN_BLOB_GARBAGE = 0.05;
 
+    private static final int MAX_CONCURRENT_FLUSHES = 4;
+
     private static final Logger LOG = LoggerFactory.getLogger(RocksDatabase.class);
+
+    /** Not this object, whose lock a manual compaction holds. */
+    private final Object checkpointLock = new Object();
 
     private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
     private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Bucket.maxId() + 1];
@@ -185,6 +191,45 @@ final class RocksDatabase implements AutoCloseable {
                 MutableColumnFamilyOptions.builder()
                         .setBlobGarbageCollectionAgeCutoff(cutoff)
                         .build());
+    }
+
+    /**
+     * RocksDB's checkpoint waits for compaction while one more file in level 0 would slow writes. That can take minutes, and
+     * the apply thread waits for the checkpoint, so it runs with those limits lifted.
+     */
+    void checkpoint(Path target) throws RocksDBException {
+        synchronized (checkpointLock) {
+            List<ColumnFamilyHandle> lifted = new ArrayList<>();
+            try (Checkpoint checkpoint = Checkpoint.create(db)) {
+                for (ColumnFamilyHandle family : families) {
+                    // Other flushes may add files meanwhile.
+                    long files = Long.parseLong(db.getProperty(family, "rocksdb.num-files-at-level0"));
+                    if (files >= RocksFamilies.SLOWDOWN_FILES - MAX_CONCURRENT_FLUSHES) {
+                        lifted.add(family);
+                        limitLevel0(family, Short.MAX_VALUE, Short.MAX_VALUE);
+                    }
+                }
+                checkpoint.createCheckpoint(NativePath.of(target));
+            } finally {
+                for (ColumnFamilyHandle family : lifted) {
+                    limitLevel0(family, RocksFamilies.SLOWDOWN_FILES, RocksFamilies.STOP_FILES);
+                }
+            }
+        }
+    }
+
+    private void limitLevel0(ColumnFamilyHandle family, int slowdownFiles, int stopFiles) {
+        try {
+            db.setOptions(
+                    family,
+                    MutableColumnFamilyOptions.builder()
+                            .setLevel0SlowdownWritesTrigger(slowdownFiles)
+                            .setLevel0StopWritesTrigger(stopFiles)
+                            .build());
+        } catch (RocksDBException failure) {
+            // The change applies before RocksDB writes its options file, which we never read.
+            LOG.warn("cannot record RocksDB's options: {}", failure.getMessage());
+        }
     }
 
     private void pace(DiskPace pace) throws RocksDBException {

@@ -15,7 +15,6 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.Checkpoint;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadOptions;
@@ -195,10 +194,10 @@ public final class RocksEngine implements KvEngine {
     @Override
     public void checkpoint(Path target) {
         guard.enter();
-        try (Checkpoint checkpoint = Checkpoint.create(database.db)) {
+        try {
             // With the WAL disabled, a checkpoint contains only flushed data.
             flushOpen();
-            checkpoint.createCheckpoint(NativePath.of(target));
+            database.checkpoint(target);
         } catch (RocksDBException failure) {
             throw failed("checkpoint to " + target, failure);
         } finally {

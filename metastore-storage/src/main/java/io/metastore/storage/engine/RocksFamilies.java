@@ -24,6 +24,13 @@ final class RocksFamilies {
     private static final long KIBIBYTE = 1 << 10;
     private static final long MEBIBYTE = 1 << 20;
 
+    static final long MIN_FILE_BYTES = 4 * MEBIBYTE;
+
+    /** The files in level 0 at which RocksDB slows writes, and stops them. These are its defaults. */
+    static final int SLOWDOWN_FILES = 20;
+
+    static final int STOP_FILES = 36;
+
     /** The share of a memtable for its Bloom filter: ten bits per key with 64-byte records. Few are smaller. */
     private static final double BUFFER_FILTER_SHARE = 0.02;
     /** RocksDB compacts a file that has this many deletions in a window of twice as many records. */
@@ -137,16 +144,27 @@ final class RocksFamilies {
         }
     }
 
+    private static long memtableBytes(EngineConfig config) {
+        return Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3));
+    }
+
+    /**
+     * RocksDB's file and level sizes assume 64 MiB memtables. With small ones, it would rewrite a large file after every
+     * few flushes, and stall writes.
+     */
+    static long fileBytes(EngineConfig config) {
+        return Math.max(MIN_FILE_BYTES, Math.min(64 * MEBIBYTE, memtableBytes(config) * 9 / 4));
+    }
+
     private ColumnFamilyOptions familyOptions(ColumnFamilyOptions options, BlockBasedTableConfig table) {
-        long memtableBytes = Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3));
-        // RocksDB's file and level sizes assume 64 MiB memtables. With small ones, it would rewrite a large file after
-        // every few flushes, and stall writes.
-        long fileBytes = Math.max(4 * MEBIBYTE, Math.min(64 * MEBIBYTE, memtableBytes * 9 / 4));
+        long fileBytes = fileBytes(config);
         return droppingDeletions(options)
                 .setTableFormatConfig(table)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setForceConsistencyChecks(true)
-                .setWriteBufferSize(memtableBytes)
+                .setWriteBufferSize(memtableBytes(config))
+                .setLevel0SlowdownWritesTrigger(SLOWDOWN_FILES)
+                .setLevel0StopWritesTrigger(STOP_FILES)
                 .setTargetFileSizeBase(fileBytes)
                 .setMaxBytesForLevelBase(4 * fileBytes)
                 .setMaxWriteBufferNumber(4)

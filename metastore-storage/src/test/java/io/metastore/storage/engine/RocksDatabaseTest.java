@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.FlushOptions;
@@ -89,6 +90,39 @@ class RocksDatabaseTest {
             assertThat(sizes[0]).isGreaterThan(1_200_000);
             assertThat(sizes[1] - sizes[0]).isLessThan(120_000);
             assertThat(database.db.get(history, new byte[] {1, 60})).isEqualTo(value);
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void checkpointDoesNotWaitForAStuckCompaction(@TempDir Path directory) throws RocksDBException {
+        byte[] value = new byte[50_000];
+        EngineConfig throttled = new EngineConfig(64 << 20, 32 << 20, 1 << 20, 2, 100_000, false);
+        try (RocksDatabase database = RocksDatabase.open(directory.resolve("state"), throttled);
+                FlushOptions flush = new FlushOptions().setAllowWriteStall(true)) {
+            ColumnFamilyHandle history = database.family(Bucket.REV);
+            try {
+                for (int file = 0; file < RocksFamilies.SLOWDOWN_FILES + 2; file++) {
+                    new Random(file).nextBytes(value);
+                    // Compacting the first four files takes over three minutes.
+                    for (byte key = 0; key < (file < 4 ? 100 : 2); key++) {
+                        database.db.put(history, database.writes, new byte[] {key}, value);
+                    }
+                    database.db.flush(flush, history);
+                }
+                assertThat(RocksStatistics.isWriteStalled(database.db)).isTrue();
+
+                database.checkpoint(directory.resolve("copy"));
+
+                assertThat(RocksStatistics.isWriteStalled(database.db))
+                        .as("the limits are back")
+                        .isTrue();
+            } finally {
+                database.compactionLimiter.setBytesPerSecond(1L << 30);
+            }
+            try (RocksDatabase copy = RocksDatabase.open(directory.resolve("copy"), EngineConfig.DEFAULT)) {
+                assertThat(copy.db.get(copy.family(Bucket.REV), new byte[] {1})).isEqualTo(value);
+            }
         }
     }
 

@@ -235,5 +235,10 @@ public final class ClusterPeers {
         public boolean remembersServing(long reporter) {
             return dataLoss.isRemembered(reporter);
         }
+
+        @Override
+        public void servedInOtherHistory(long reporter) {
+            dataLoss.servedInOtherHistory(reporter);
+        }
     }
 }

@@ -74,6 +74,13 @@ public final class DataLossDetector {
         return served;
     }
 
+    /** A member that started empty has lost that history. A restored or forced one has left it on purpose. */
+    void servedInOtherHistory(long reporter) {
+        if (firstStart) {
+            var unused = isRemembered(reporter);
+        }
+    }
+
     /** Whether local state confirms a peer's report that this member has served. */
     synchronized boolean isRemembered(long reporter) {
         boolean reportedByUnknownPeer = alone

@@ -53,6 +53,9 @@ public interface ClusterView {
         return true;
     }
 
+    /** Passes on the same report from a peer with another history. */
+    default void servedInOtherHistory(long reporter) {}
+
     /** Returns a member's name for the log, or an empty string if it is unknown. */
     default String nameOf(long member) {
         return "";

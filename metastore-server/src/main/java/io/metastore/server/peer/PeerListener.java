@@ -243,7 +243,7 @@ final class PeerListener implements AutoCloseable {
             HistoryClaim own = cluster.history();
             if (own != null && own.committed() && headers.to() == self && headers.toHasServed()) {
                 // A sole initial member that has lost its data learns of it only from this caller.
-                var unused = cluster.remembersServing(headers.from());
+                cluster.servedInOtherHistory(headers.from());
             }
             return byHistory;
         }

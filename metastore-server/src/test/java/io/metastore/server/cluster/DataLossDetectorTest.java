@@ -44,6 +44,19 @@ class DataLossDetectorTest {
     }
 
     @Test
+    void peerOfAnotherHistoryStopsAnEmptyMemberButNotARestoredOne() {
+        DataLossDetector restored =
+                new DataLossDetector(store, false, false, false, clock::get, losses::incrementAndGet);
+        restored.servedInOtherHistory(2);
+        assertThat(restored.serves()).isTrue();
+
+        DataLossDetector empty = newDetector(false, false);
+        empty.servedInOtherHistory(2);
+        assertThat(empty.serves()).isFalse();
+        assertThat(losses).hasValue(1);
+    }
+
+    @Test
     void reportsNoDataLossIfAPeerKnowsTheMemberAfterItServes() {
         DataLossDetector detector = newDetector(false, false);
         assertThat(detector.serves()).isTrue();

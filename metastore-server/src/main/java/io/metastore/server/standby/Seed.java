@@ -10,6 +10,7 @@ import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Seeds a standby: brings its keys up to a snapshot of the source cluster, by appending the records after the local
@@ -88,9 +89,13 @@ final class Seed {
             return;
         }
         bridged = true;
+        Progress progress = Progress.inLog();
+        progress.begin("finding deleted keys", snapshot.totalBytes());
+        AtomicLong readBytes = new AtomicLong();
         try (LocalHistory local = new LocalHistory(store, 0)) {
             snapshot.history((at, tombstone, keyValue) -> {
                 scope.check();
+                progress.at(readBytes.addAndGet(keyValue.length));
                 if (at.main() <= localRevision) {
                     local.seek(at, this::deleteIfLive);
                 } else if (tombstone && at.main() == marks.scheduled() && at.main() > bridgeRevision) {

@@ -15,7 +15,7 @@ const (
 	minObjectBytes     = 300
 	maxObjectBytes     = 20_000
 	minPodBytes        = 4000
-	meanObjectBytes    = 9500
+	meanObjectBytes    = 9090
 	podNodes           = 5000
 	containerBytes     = 2500
 	podsPerTenObjects  = 7

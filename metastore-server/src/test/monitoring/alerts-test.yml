@@ -596,5 +596,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: metastore-bad}
             exp_annotations:
-              summary: No comparison of the standby has matched its source for 30 minutes.
+              summary: No comparison of the standby has matched its source for 40 minutes.
               runbook_url: docs/operations/runbook.md#a-standby-does-not-follow

@@ -318,5 +318,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: No comparison of the standby has matched its source for 30 minutes.
+          summary: No comparison of the standby has matched its source for 40 minutes.
           runbook_url: docs/operations/runbook.md#a-standby-does-not-follow

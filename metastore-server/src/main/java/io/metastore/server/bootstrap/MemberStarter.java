@@ -186,7 +186,8 @@ final class MemberStarter {
         WaitingProbes probes = closer.register(new WaitingProbes());
         closer.register(threads);
         Bootstrap bootstrap = bootstrap(data, listeners, dialer, probes);
-        if (config.corruptionChecks().atStart()) {
+        // The check, and the wait for the other members' imports, can take minutes.
+        if (config.corruptionChecks().atStart() || data.isNewlyImported()) {
             probes.start(config, listeners, threads.prefix());
         }
         Instrumentation instrumentation = Instrumentation.start(config.slow().apply(), threads);
@@ -263,12 +264,12 @@ final class MemberStarter {
 
     /** A large import takes minutes, during which the liveness probe must pass. */
     private void importFromEtcd() throws IOException, StartException {
-        try (WaitingProbes probes = new WaitingProbes()) {
+        try (Closer importing = new Closer()) {
             if (DataDirectory.belongsToEtcd(config.dataDir())) {
                 try {
-                    ClientListeners listeners = ClientListeners.reserve(config, closer);
+                    ClientListeners listeners = ClientListeners.reserve(config, importing);
                     listeners.clients().close();
-                    probes.start(config, listeners, threads.prefix());
+                    importing.register(new WaitingProbes()).start(config, listeners, threads.prefix());
                 } catch (IOException busy) {
                     // The import reports an etcd that is still running, and the start any other owner of the port.
                     LOG.debug("importing without probes", busy);

@@ -6,7 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.server.cli.OfflineCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -84,7 +89,19 @@ class MigrationIT {
             assertThat(check(lagging).output()).isNotEqualTo(check(first).output());
 
             Program ours = Binaries.metastore().withFlags("--strict-reconfig-check=false");
-            quorum.forEach(member -> member.runBy(ours).launch());
+            URI metrics = URI.create("http://127.0.0.1:" + FreePorts.next());
+            first.runBy(ours.withFlags("--listen-metrics-urls=" + metrics)).launch();
+            Eventually.await(TIMEOUT, () -> "the wait for the other imports", () -> {
+                new Socket("127.0.0.1", first.peerPort()).close();
+                return true;
+            });
+            try (InputStream live = metrics.resolve("/livez")
+                    .toURL()
+                    .openConnection(Proxy.NO_PROXY)
+                    .getInputStream()) {
+                assertThat(live).asString(StandardCharsets.UTF_8).startsWith("ok");
+            }
+            cluster.member(1).runBy(ours).launch();
             assertThat(lagging.runBy(ours).startRefused()).contains("differs from that of", "remove this member");
             quorum.forEach(ProcessMember::awaitReady);
 

@@ -1,6 +1,7 @@
 package io.metastore.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.metastore.raft.internal.snapshot.LogRetention;
 import java.io.IOException;
@@ -79,6 +80,7 @@ class LogTruncationTest {
 
     @Test
     void followerOfALargeStoreReturnsWithoutASnapshot() throws Exception {
+        assumeTrue(dir.toFile().getUsableSpace() > dir.toFile().getTotalSpace() / 7, "a full disk retains no log");
         try (LocalGroup group = new LocalGroup(dir, 3)) {
             group.snapshotEvery = 10;
             group.electionTimeout = Duration.ofSeconds(2);

@@ -54,6 +54,8 @@ class LeaderChangeTest {
         leader = cluster.awaitLeader();
         followers =
                 cluster.members().stream().filter(member -> member != leader).toList();
+        // A write outlives its leader only once the member has applied that leader's profile.
+        cluster.members().forEach(member -> member.has("any"));
     }
 
     @AfterEach

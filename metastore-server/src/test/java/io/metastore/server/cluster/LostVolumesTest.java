@@ -203,11 +203,7 @@ class LostVolumesTest {
     @Test
     void restoredMembersShareANewHistoryThatTheOriginalCannotEnter() throws Exception {
         startAll("new");
-        Path snapshot = directory.resolve("snapshot.db");
-        run(
-                "save",
-                snapshot.toString(),
-                "--endpoints=" + a.server.clientEndpoints().get(0));
+        Path snapshot = saveSnapshot();
         c.put("after the snapshot");
         initial.forEach(Node::kill);
         restore(snapshot, a.wipe());
@@ -222,6 +218,31 @@ class LostVolumesTest {
         assertThat(c.launch("new").has("restored")).isTrue();
         assertThat(c.has("after the snapshot")).isFalse();
         assertThat(c.file("history")).isEqualTo(a.file("history"));
+    }
+
+    @Test
+    void restoreThatIsRepeatedOnOneMemberIsRefused() throws Exception {
+        startAll("new");
+        Path snapshot = saveSnapshot();
+        initial.forEach(node -> restore(snapshot, node.wipe()));
+        startAll("new");
+        // After a linearizable read, both know that c has served.
+        assertThat(a.has("old")).isTrue();
+        assertThat(b.has("old")).isTrue();
+
+        restore(snapshot, c.wipe());
+        c.launch("new");
+
+        assertThatThrownBy(() -> c.started.get(60, TimeUnit.SECONDS)).hasMessageContaining("its data is gone");
+    }
+
+    private Path saveSnapshot() {
+        Path snapshot = directory.resolve("snapshot.db");
+        run(
+                "save",
+                snapshot.toString(),
+                "--endpoints=" + a.server.clientEndpoints().get(0));
+        return snapshot;
     }
 
     private void restore(Path snapshot, Node node) {
@@ -250,13 +271,28 @@ class LostVolumesTest {
         a.launch("auto").put("old");
         b.voter();
         c.voter();
-        assertThat(a.refusalOf(b.name, b.peerUrl)).contains("is still running");
-        assertThat(a.refusalOf(b.name, "http://127.0.0.1:1")).contains("but not both");
+        // The first write follows the joint configuration, and the second the final one.
+        a.put("joint");
+        a.put("final");
+        assertThat(leadersRefusalOf(b.name, b.peerUrl)).contains("is still running");
+        assertThat(leadersRefusalOf(b.name, "http://127.0.0.1:1")).contains("but not both");
         long lost = a.voter().id();
 
         a.wipe().launch("auto");
         assertThat(a.has("old")).isTrue();
         assertThat(a.voter().id()).isNotEqualTo(lost);
+    }
+
+    private String leadersRefusalOf(String name, String peerUrl) throws Exception {
+        return Eventually.answer(LocalCluster.BOUND, () -> {
+            for (Node node : List.of(a, b, c)) {
+                String refusal = node.refusalOf(name, peerUrl);
+                if (!refusal.startsWith("the leader ")) {
+                    return refusal;
+                }
+            }
+            throw new AssertionError("no leader");
+        });
     }
 
     @Test

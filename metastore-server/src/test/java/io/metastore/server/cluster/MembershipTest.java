@@ -55,6 +55,12 @@ class MembershipTest {
         }
     }
 
+    /** A member reports its fatal error on a thread of its own, possibly after it has closed. */
+    private void closeIgnoringFailures() {
+        cluster.close();
+        cluster = null;
+    }
+
     private void start(int size) throws Exception {
         cluster = new LocalCluster(directory, size, Map.of(Flag.STRICT_RECONFIG_CHECK, "false"));
     }
@@ -347,11 +353,11 @@ class MembershipTest {
 
         // The other member stops too if it meets the history that the empty one has begun.
         List.copyOf(cluster.members()).forEach(cluster::stop);
-        cluster.failures.clear();
         assertThatThrownBy(() -> cluster.join("m1", originalFlags))
                 .as("data written since the loss does not allow a rejoin")
                 .cause()
                 .hasMessageContaining("its data is gone");
+        closeIgnoringFailures();
     }
 
     @Test
@@ -374,8 +380,7 @@ class MembershipTest {
         assertThatThrownBy(() -> empty.server().whenTerminated().get(30, TimeUnit.SECONDS))
                 .cause()
                 .hasMessageContaining("its data is gone");
-        cluster.stop(other);
-        cluster.failures.clear();
+        closeIgnoringFailures();
     }
 
     /** The member's state is empty after the restart, so only its log shows that it has peers. */

@@ -95,7 +95,12 @@ class GracefulStopTest {
             assertThat(head(socket, in)).startsWith("HTTP/1.1 200 OK").doesNotContain("connection: close");
             CompletableFuture<Void> stopped = beginStop();
 
-            assertThat(head(socket, in)).startsWith("HTTP/1.1 200 OK").contains("connection: close");
+            // The connection's event loop may learn of the stop after the port has closed.
+            List<String> response;
+            do {
+                response = head(socket, in);
+                assertThat(response).startsWith("HTTP/1.1 200 OK");
+            } while (!response.contains("connection: close"));
             assertThat(in.readLine()).isNull();
             completeCall();
             stopped.get();

@@ -240,7 +240,12 @@ class ClientModelIT {
         while (problemsOf(openWatches, root).findAny().isPresent() && System.nanoTime() - deadline < 0) {
             Thread.sleep(200);
         }
-        problemsOf(watches, root).forEach(problems::add);
+        // A cache that has settled is briefly not current whenever its client reconnects.
+        List<String> found;
+        while (!(found = problemsOf(watches, root).toList()).isEmpty() && System.nanoTime() - deadline < 0) {
+            Thread.sleep(200);
+        }
+        problems.addAll(found);
         counts.put("events", watches.stream().mapToInt(ModelWatch::eventCount).sum());
         counts.put("writes", history.startedWrites);
     }

@@ -6,11 +6,14 @@ import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
@@ -87,13 +90,28 @@ final class SessionClients {
     }
 
     static void grantLeases(Channel channel) {
-        LeaseGrpc.LeaseFutureStub stub = LeaseGrpc.newFutureStub(channel).withDeadlineAfter(FaultContext.WORK_TIMEOUT);
-        Futures.getUnchecked(Futures.allAsList(LEASES.stream()
-                .map(id -> stub.leaseGrant(LeaseGrantRequest.newBuilder()
-                        .setID(id)
-                        .setTTL(1_000_000)
-                        .build()))
-                .toList()));
+        Eventually.await(FaultContext.WORK_TIMEOUT, () -> "the sessions' leases", () -> {
+            LeaseGrpc.LeaseFutureStub stub =
+                    LeaseGrpc.newFutureStub(channel).withDeadlineAfter(FaultContext.WORK_TIMEOUT);
+            // A grant can time out in an election, and its repetition fails if it took effect.
+            return !Futures.getUnchecked(Futures.successfulAsList(LEASES.stream()
+                            .map(id -> Futures.catchingAsync(
+                                    stub.leaseGrant(LeaseGrantRequest.newBuilder()
+                                            .setID(id)
+                                            .setTTL(1_000_000)
+                                            .build()),
+                                    StatusRuntimeException.class,
+                                    SessionClients::unlessExisting,
+                                    MoreExecutors.directExecutor()))
+                            .toList()))
+                    .contains(null);
+        });
+    }
+
+    private static ListenableFuture<LeaseGrantResponse> unlessExisting(StatusRuntimeException failure) {
+        return failure.getStatus().getCode() == Status.Code.FAILED_PRECONDITION
+                ? Futures.immediateFuture(LeaseGrantResponse.getDefaultInstance())
+                : Futures.immediateFailedFuture(failure);
     }
 
     void start() {

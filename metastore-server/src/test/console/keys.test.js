@@ -112,6 +112,41 @@ test("a conflict keeps both the stored value and the draft", async (t) => {
   await assertStored("contended", "newer");
 });
 
+test("broken JSON replaces valid JSON only after a warning", async (t) => {
+  await member.put("settings", '{"replicas":3}');
+  const page = await openKey(t, "settings");
+  await click(page, "Edit");
+  for (const draft of ['{"replicas":4', '{"replicas":4,}']) {
+    await fill(page, "Value", draft);
+    await page.getByRole("button", { name: "Save", exact: true }).dblclick({ delay: 100 });
+    await expectText(page, "the new one is not");
+    await assertStored("settings", '{"replicas":3}');
+  }
+  await screenshot(page, "broken-json");
+  await submit(page, "Save anyway");
+  await assertStored("settings", '{"replicas":4,}');
+
+  await expectText(page, "Version 2, compared with version 1");
+  await click(page, "Edit");
+  await fill(page, "Value", "no JSON to break");
+  await submit(page, "Save");
+  await assertStored("settings", "no JSON to break");
+});
+
+test("an open value shows that it has changed", async (t) => {
+  await member.put("open", "first");
+  const page = await openKey(t, "open");
+  await expectText(page, "Created at revision");
+  const revision = await member.put("open", "second");
+  await expectText(page, `This key has changed, at revision ${revision}.`);
+  await screenshot(page, "changed");
+  await click(page, "Reload");
+  await expectText(page, "Version 2, compared with version 1");
+  assert.equal(await page.getByText("This key has changed").count(), 0);
+  await member.call("kv/deleterange", { key: base64("open") });
+  await expectText(page, "This key has been deleted.");
+});
+
 test("markup is shown as text", async (t) => {
   const markup = '<img src="x"><b>bold';
   await member.put(markup, "<b>old");

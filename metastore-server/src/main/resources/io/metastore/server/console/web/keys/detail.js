@@ -7,25 +7,28 @@ import { hexId, size } from "../lib/format.js";
 import { ConflictError, get, put, remove, valueOf } from "../lib/kv.js";
 import { openDialog } from "../ui/dialog.js";
 import { badge, button, card, code, h, muted, row, spread, stack } from "../ui/dom.js";
+import { changeNotice } from "./change-notice.js";
 import { diffView } from "./diff-view.js";
 import { openEditor } from "./editor.js";
 import { historyView } from "./history.js";
+import { jsonWarning } from "./json-warning.js";
 import { keyUrl } from "./link.js";
 import { valueViewer } from "./viewer.js";
 
 /**
  * A key's value, history and actions.
  * @param {Bytes} key
+ * @param {AbortSignal} signal aborted when the key leaves the screen
  * @param {() => void} reload
  */
-export async function keyDetail(key, reload) {
+export async function keyDetail(key, signal, reload) {
   const current = await get(key);
   /** @type {{writable: boolean, deletionRevision: string}} */
   const { writable, deletionRevision } = await query("key", { key: btoa(key) });
   const deleted = BigInt(deletionRevision);
   const name = () => code(escapeBytes(key));
 
-  /** @type {(action: string, write: () => Promise<void>, ...details: Node[]) => void} */
+  /** @type {(action: string, write: () => Promise<void>, ...details: (Node | string)[]) => void} */
   const confirmWrite = (action, write, ...details) => {
     const submit = () =>
       write().catch((error) => {
@@ -43,6 +46,7 @@ export async function keyDetail(key, reload) {
         `This writes the value of revision ${version.mod_revision} ${current?.lease ? "with the current" : "without a"} lease.`,
       ),
       diffView(valueOf(current), valueOf(version)),
+      jsonWarning(valueOf(current), valueOf(version)) ?? "",
     );
 
   const actions = row(
@@ -63,6 +67,7 @@ export async function keyDetail(key, reload) {
     card(
       "",
       spread(h("h2", {}, name()), actions),
+      changeNotice(key, current, signal, reload),
       current ? stack(metadata(current), valueViewer(valueOf(current))) : h("p", { class: "notice warn" }, absence),
     ),
     card("History", historyView({ key, current, restore: writable ? restore : undefined }, newest)),

@@ -7,9 +7,11 @@ import { openDialog } from "../ui/dialog.js";
 import { choices, field, h, muted, stack } from "../ui/dom.js";
 import { errorNotice } from "../ui/states.js";
 import { diffView } from "./diff-view.js";
+import { jsonWarning } from "./json-warning.js";
 
 /**
  * Edits or creates a key. After a conflict it keeps the draft and offers to overwrite the version that it shows.
+ * A draft that breaks stored JSON must be submitted twice.
  * @param {Bytes} initialKey
  * @param {KeyValue | undefined} original undefined for a new key
  * @param {(key: Bytes) => void} onSaved
@@ -19,21 +21,32 @@ export function openEditor(initialKey, original, onSaved) {
   const input = valueInput(valueOf(original), !!original);
   const action = h("span", {}, "Save");
   const conflict = stack();
+  const warning = h("div");
   let expected = original;
+  let verb = "Save";
+  const showAction = () => (action.textContent = warning.hasChildNodes() ? `${verb} anyway` : verb);
   name.addEventListener("input", () => {
     expected = undefined;
-    action.textContent = "Save";
+    verb = "Save";
     conflict.replaceChildren();
   });
 
   async function submit() {
     const value = input.read();
+    const broken = warning.hasChildNodes() ? undefined : jsonWarning(valueOf(expected), value);
+    if (broken) {
+      warning.append(broken);
+      showAction();
+      return false;
+    }
     try {
       await put(unescapeBytes(name.value), value, expected);
+      return true;
     } catch (error) {
       if (error instanceof ConflictError) {
         expected = error.current;
-        action.textContent = expected ? "Overwrite" : "Recreate without a lease";
+        verb = expected ? "Overwrite" : "Recreate without a lease";
+        showAction();
         conflict.replaceChildren(
           muted("Your draft compared with the stored value:"),
           diffView(valueOf(expected), value),
@@ -49,9 +62,14 @@ export function openEditor(initialKey, original, onSaved) {
     field("Key", name),
     input.element,
     conflict,
+    warning,
   );
   let edited = false;
-  dialog.addEventListener("input", () => (edited = true));
+  dialog.addEventListener("input", () => {
+    edited = true;
+    warning.replaceChildren();
+    showAction();
+  });
   dialog.addEventListener("cancel", (event) => {
     if (edited && !confirm("Discard your changes?")) event.preventDefault();
   });

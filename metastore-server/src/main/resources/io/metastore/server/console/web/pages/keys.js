@@ -22,11 +22,15 @@ export function keysPage(signal, parameters, { readOnly }) {
   const text = h("input", { type: "search", placeholder: "Part of a key name", size: 24 });
   const listing = card("", tree.element);
   let search = new AbortController();
+  let selection = new AbortController();
 
   /** @param {Bytes} key */
   function show(key) {
     history.replaceState(null, "", keyUrl(key));
-    detail.replaceChildren(load(() => keyDetail(key, () => reveal(key))));
+    selection.abort();
+    selection = new AbortController();
+    const closed = AbortSignal.any([signal, selection.signal]);
+    detail.replaceChildren(load(() => keyDetail(key, closed, () => reveal(key))));
   }
 
   /** @param {Bytes} key empty for none */

@@ -3,14 +3,14 @@ import { button, h, row, stack } from "./dom.js";
 import { form } from "./states.js";
 
 /**
- * Opens a modal form, which closes once `submit` succeeds.
- * @param {{title: string, action: Child, submit: () => Promise<void>, done?: () => void}} options
+ * Opens a modal form, which closes once `submit` succeeds, unless that returns false.
+ * @param {{title: string, action: Child, submit: () => Promise<boolean | void>, done?: () => void}} options
  * @param {Child[]} children
  */
 export function openDialog({ title, action, submit, done }, ...children) {
   const dialog = h("dialog", { "aria-label": title });
   async function finish() {
-    await submit();
+    if ((await submit()) === false) return;
     dialog.close("done");
     done?.();
   }

@@ -54,7 +54,11 @@ final class BenchmarkSections {
                                         .map(Numbers::text)
                                         .orElseGet(() -> "not measured: " + MicroBenchmarks.missingReason(recording))
                                 : "not measured: JVM only",
-                        ours ? "not measured: JMH counts bytes" : "not measured: JVM only"));
+                        ours
+                                ? MicroBenchmarks.objectsPerOperation(recording, row)
+                                        .map(Numbers::text)
+                                        .orElse("not measured: JMH counts bytes")
+                                : "not measured: JVM only"));
             }
         }
         return """
@@ -63,7 +67,7 @@ final class BenchmarkSections {
                 One worker on one connection, in a closed loop. Throughput is derived from the mean latency.
                 RANGE reads 100 keys. TXN creates an absent key. WATCH is the time from a put to its event on an open watch.
                 LEASE grants a lease, attaches a key and revokes the lease. DELETE's server CPU includes the preceding put.
-                Memory is the heap allocation of client and server in one JVM, from JMH's GC profiler.
+                Memory and Allocs are the bytes and objects that client and server allocate on the heap of one JVM, under JMH.
 
                 %s""".formatted(Markdown.table(
                 List.of(

@@ -49,6 +49,10 @@ final class MicroBenchmarks {
                 "engine=rocksdb",
                 "-p",
                 "transport=loopback",
+                "-jvmArgsAppend",
+                "-XX:+UseSerialGC -Xms3g -Xmn2500m -XX:MetaspaceSize=256m",
+                "-prof",
+                "io.metastore.bench.jmh.AllocatedObjects",
                 "-prof",
                 "gc",
                 "-rf",
@@ -116,9 +120,18 @@ final class MicroBenchmarks {
 
     /** Bytes that client and server allocate for one operation, in one process. */
     static Optional<Double> bytesPerOperation(Recording recording, String row) {
+        return metric(recording, row, "gc.alloc.rate.norm");
+    }
+
+    /** The number of objects in those bytes. */
+    static Optional<Double> objectsPerOperation(Recording recording, String row) {
+        return metric(recording, row, "objects");
+    }
+
+    private static Optional<Double> metric(Recording recording, String row, String name) {
         return result(recording, row)
                 .map(result -> Json.asMap(result.getOrDefault("secondaryMetrics", Map.of())))
-                .map(metrics -> Json.asMap(metrics.getOrDefault("gc.alloc.rate.norm", Map.of())))
+                .map(metrics -> Json.asMap(metrics.getOrDefault(name, Map.of())))
                 .flatMap(metric -> metric.get("score") instanceof Number score
                         ? Optional.of(score.doubleValue())
                         : Optional.empty());

@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +36,10 @@ class BenchmarksJarIT {
                 "engine=rocksdb",
                 "-p",
                 "transport=loopback",
+                "-jvmArgsAppend",
+                "-XX:+UseSerialGC -Xms1g -Xmn800m -XX:MetaspaceSize=256m",
+                "-prof",
+                AllocatedObjects.class.getName(),
                 "-prof",
                 "gc",
                 "-f",
@@ -47,8 +53,17 @@ class BenchmarksJarIT {
                 "-foe",
                 "true");
 
-        assertThat(output).contains("KvBenchmark.put:gc.alloc.rate.norm");
+        assertThat(score(output, "gc.alloc.rate.norm") / score(output, "objects"))
+                .as("mean object size")
+                .isBetween(16.0, 1024.0);
         assertThat(output).as("logging would distort the measurement").doesNotContain(" DEBUG ", " INFO ");
+    }
+
+    private static double score(String output, String metric) {
+        Matcher row = Pattern.compile("KvBenchmark.put:" + metric + " .* sample +([0-9]+)")
+                .matcher(output);
+        assertThat(row.find()).as(output).isTrue();
+        return Double.parseDouble(row.group(1));
     }
 
     private String jar(String... arguments) throws IOException, InterruptedException {

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Sourced by test scripts. Runs them in a scratch directory and reports each step as a JUnit test case, which .ci/run counts.
 # The first failing command fails the current step and ends the script. PORT is the first of four loopback ports.
+# A script that starts daemons stops them in a function clean_up.
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")
 suite=$(basename "$0")
@@ -23,6 +24,7 @@ finish() {
     echo "$suite: $current FAILED"
   fi
   echo '</testsuite>' >>"$report"
+  if declare -F clean_up >/dev/null; then clean_up; fi
   { jobs -pr | xargs -r kill -KILL; wait; } 2>/dev/null
   rm -rf "$work"
   exit "$status"

@@ -74,6 +74,19 @@ jobs:
             metastore-server/target/faults-*.md
             metastore-server/target/failsafe-reports/
 
+  nightly-applications:
+    if: github.event_name == 'schedule' || inputs.nightly-seed
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      - run: .ci/install-etcd target/etcd
+      - run: ./mvnw -B -DskipTests -pl metastore-server -am package
+      - run: .ci/applications
+
   # Runs for every change, so that a tag does not find the release broken.
   release:
     runs-on: ubuntu-24.04

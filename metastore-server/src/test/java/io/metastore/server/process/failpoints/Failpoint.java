@@ -60,7 +60,8 @@ public enum Failpoint {
     READ_TO_BE_DONE(SERVES, entry("io.metastore.raft.ReadBarrier$Read", "pass")),
 
     // Taking snapshots
-    CHECKPOINT_TO_BE_MADE(SERVES, before("io.metastore.storage.engine.RocksEngine", "checkpoint", "createCheckpoint")),
+    CHECKPOINT_TO_BE_MADE(
+            SERVES, before("io.metastore.storage.engine.RocksDatabase", "checkpoint", "createCheckpoint")),
     CHECKPOINT_MADE(SERVES, entry("io.metastore.raft.internal.snapshot.SnapshotFiles", "finish")),
     SNAPSHOT_MANIFEST_WRITTEN(SERVES, after("io.metastore.raft.internal.snapshot.SnapshotFiles", "finish", "write")),
     SNAPSHOT_TO_BE_RENAMED(

@@ -32,6 +32,12 @@ public final class RaftSeed {
         void save(Path directory) throws IOException;
     }
 
+    /** Whether the member is still in term 1. After a seed in that term, it has then never known a leader. */
+    public static boolean isInFirstTerm(Path dir) throws IOException {
+        Vote vote = Vote.read(Directories.meta(dir));
+        return vote != null && vote.term() == 1;
+    }
+
     /**
      * Writes the files durably; they must not exist yet.
      *

@@ -5,6 +5,7 @@ import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
 import io.metastore.raft.RaftNode;
+import io.metastore.raft.RaftSeed;
 import io.metastore.raft.RaftStartException;
 import io.metastore.raft.log.LogScan;
 import io.metastore.server.auth.SimpleTokens;
@@ -538,9 +539,8 @@ final class MemberStarter {
         // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
         boolean begins = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
         // A restore that is repeated for one member gives it the ID of a voter, without that voter's log.
-        boolean restoredWithPeers = state.members().members().size() > 1
-                && LevelServices.isRestored(state)
-                && Identity.levelOf(data) < FeatureLevel.PROFILES;
+        boolean restoredWithPeers =
+                state.members().members().size() > 1 && LevelServices.isRestored(state) && isUnusedRestore(data);
         if ((begins && !bootstrappedAlone) || restoredWithPeers) {
             data.noteNew();
         }
@@ -551,6 +551,13 @@ final class MemberStarter {
                 begins,
                 System::nanoTime,
                 () -> onDataLoss(data, begins && bootstrappedAlone));
+    }
+
+    /** Most releases raise a restored directory's level at its first start, but level 3's restore raises it at once. */
+    private boolean isUnusedRestore(DataDirectory data) throws IOException, StartException {
+        return Identity.levelOf(data) < FeatureLevel.PROFILES
+                || (Files.exists(config.dataDir().resolve("member").resolve("restored-from"))
+                        && RaftSeed.isInFirstTerm(data.raft()));
     }
 
     private RaftConfig raftConfig(DataDirectory data, Bootstrap bootstrap, PeerTransport peers) {

@@ -17,6 +17,8 @@ import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.cluster.LocalCluster.LocalMember;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.Identity;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerDiscovery;
 import io.metastore.server.process.Eventually;
@@ -41,6 +43,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Members that start without their data, with and without {@code --initial-cluster-state=auto}. They use the memory
@@ -220,8 +224,10 @@ class LostVolumesTest {
         assertThat(c.file("history")).isEqualTo(a.file("history"));
     }
 
-    @Test
-    void restoreThatIsRepeatedOnOneMemberIsRefused() throws Exception {
+    /** Earlier releases mark a restored directory with different levels. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void restoreThatIsRepeatedOnOneMemberIsRefused(int level) throws Exception {
         startAll("new");
         Path snapshot = saveSnapshot();
         initial.forEach(node -> restore(snapshot, node.wipe()));
@@ -231,6 +237,9 @@ class LostVolumesTest {
         assertThat(b.has("old")).isTrue();
 
         restore(snapshot, c.wipe());
+        try (DataDirectory data = DataDirectory.open(c.dataDir())) {
+            Identity.read(data).write(data, level);
+        }
         c.launch("new");
 
         assertThatThrownBy(() -> c.started.get(60, TimeUnit.SECONDS)).hasMessageContaining("its data is gone");

@@ -99,6 +99,15 @@ class LauncherTest {
                 .contains(" -Xmx1024m -XX:MaxDirectMemorySize=795m ", " -Dmetastore.slab.bytes=" + (113 << 20) + " ");
     }
 
+    @ParameterizedTest
+    @CsvSource({"25, 256MiB, 28m", "25, 2GiB, 84m", "17.0.15, 256MiB, 42m"})
+    void compiledCodeIsBoundedByTheBudget(String version, String budget, String size) throws Exception {
+        write("proc/meminfo", "MemTotal: 16777216 kB\n");
+        Map<String, String> java = Map.of("METASTORE_JAVA", jdk("jdk", version).toString());
+        assertThat(launch(java, "--memory-budget=" + budget)).contains(" -XX:ReservedCodeCacheSize=" + size + " ");
+        assertThat(launch(java)).doesNotContain("ReservedCodeCacheSize");
+    }
+
     @Test
     void memoryBudgetComesFromFlagVariableOrFile() throws Exception {
         String sized = " -Xmx90m -XX:MaxDirectMemorySize=60m ";

@@ -90,8 +90,10 @@
       PeerIdentityTest, RecipeTest, TestClusterTest,
       CompactLoadTest, LoadCommandTest, LoadsTest, ReportCommandTest, ScenariosTest, WorkloadCommandTest
     </test.long>
-    <!-- Integration tests of the default build. The integration profile runs all others. -->
+    <!-- Integration tests of the default build. The integration profile runs the others. -->
     <test.smoke>JetcdContractIT, LauncherIT, ShadedJarIT</test.smoke>
+    <!-- Long integration tests of the server, which run only in the nightly profile. -->
+    <test.nightly>BackupMistakesIT, CertificateMatrixIT, LargeRevisionBackupIT, RandomDamageIT, SlowWatcherIT, TrainingIT</test.nightly>
     <test.itIncludes>${test.smoke}</test.itIncludes>
     <!-- Prints only totals and failures. Stack traces and the output of tests go to target/*-reports. -->
     <test.quiet>true</test.quiet>
@@ -646,7 +648,7 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <excludes>
-                <exclude>**/*$*, ${test.smoke}</exclude>
+                <exclude>**/*$*, ${test.smoke}, ${test.nightly}</exclude>
               </excludes>
             </configuration>
           </plugin>

@@ -527,7 +527,7 @@
             <configuration>
               <groups>faults</groups>
               <excludes>
-                <exclude>**/*$*, ${test.smoke}</exclude>
+                <exclude>**/*$*, ${test.smoke}, ${test.nightly}</exclude>
               </excludes>
               <argLine>@{argLine} -Xmx${test.itHeap} ${test.jvm}</argLine>
               <systemPropertyVariables>
@@ -626,6 +626,16 @@
               <execution>
                 <id>faults</id>
                 <phase>none</phase>
+              </execution>
+              <execution>
+                <id>long</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>${test.nightly}</test>
+                  <reportNameSuffix>long</reportNameSuffix>
+                </configuration>
               </execution>
               <execution>
                 <id>mistakes</id>

@@ -84,8 +84,9 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/tools
       - run: .ci/install-etcd target/etcd
-      - run: ./mvnw -B -DskipTests -pl metastore-server -am package
+      - run: ./mvnw -B -DskipTests package
       - run: .ci/applications
+      - run: .ci/cutover
 
   # Runs for every change, so that a tag does not find the release broken.
   release:

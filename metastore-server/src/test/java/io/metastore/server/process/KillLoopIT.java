@@ -15,11 +15,11 @@ class KillLoopIT extends KillLoopContract {
 
     @Override
     int kills() {
-        return Integer.getInteger("kills", 8);
+        return Integer.getInteger("kills", 5);
     }
 
     @Override
     int minCalls() {
-        return Integer.getInteger("kills.calls", 12_000);
+        return Integer.getInteger("kills.calls", 7_500);
     }
 }

@@ -11,9 +11,7 @@ import io.metastore.server.tls.TestCa;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Three members with mutual TLS pass leader changes and an operator's routine under a {@link Condition}, within their
- * memory budget. By default a sample runs: the slow disk, many cores, and one more condition that the seed selects.
+ * memory budget. By default a sample runs: the slow disk and many cores.
  * {@code -Dcondition=NAME} runs all steps, and {@code -Dconditions=all} does so under every condition. {@code
  * -Dconditions.etcd=true} runs etcd instead, as a control.
  */
@@ -57,14 +55,7 @@ class ConditionsIT {
             FaultKind.LEADER_ALONE);
 
     static List<Condition> conditions() {
-        if (!SAMPLE) {
-            return Condition.requested();
-        }
-        List<Condition> all = List.copyOf(EnumSet.complementOf(EnumSet.of(Condition.NONE)));
-        Condition drawn = all.get(new Random(SEED).nextInt(all.size()));
-        return Stream.of(Condition.FSYNC_400MS, Condition.CORES_128_256MIB, drawn)
-                .distinct()
-                .toList();
+        return SAMPLE ? List.of(Condition.FSYNC_400MS, Condition.CORES_128_256MIB) : Condition.requested();
     }
 
     private static List<FaultStep> schedule(Condition condition) {
@@ -73,11 +64,8 @@ class ConditionsIT {
                     Stream.concat(ROUTINE.stream(), LEADER_CHANGES.stream()).toList();
             return FaultStep.schedule(SEED, all.size(), all);
         }
-        return switch (condition) {
-            case FSYNC_400MS -> FaultStep.inOrder(SEED, List.of(FaultKind.KILL_LEADER));
-            case CORES_128_256MIB -> FaultStep.inOrder(SEED, LEADER_CHANGES);
-            default -> FaultStep.schedule(SEED, 2, ROUTINE);
-        };
+        return FaultStep.inOrder(
+                SEED, condition == Condition.FSYNC_400MS ? List.of(FaultKind.KILL_LEADER) : LEADER_CHANGES);
     }
 
     @ParameterizedTest

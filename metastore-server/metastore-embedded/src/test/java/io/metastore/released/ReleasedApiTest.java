@@ -42,6 +42,8 @@ class ReleasedApiTest {
         Set<String> added = new TreeSet<>(ApiSignatures.current());
         released().forEach(added::remove);
         added.removeIf(ReleasedApiTest::isGeneratedDetail);
+        // A newer JDK gives its own types more supertypes.
+        added.removeIf(line -> line.matches("\\S+ extends java\\.\\S+"));
 
         try (InputStream in = getClass().getResourceAsStream("/released/api-additions.txt")) {
             assertThat(added)

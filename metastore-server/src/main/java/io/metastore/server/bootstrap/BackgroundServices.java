@@ -112,6 +112,7 @@ record BackgroundServices(
                         config.maxLearners(),
                         config.strictReconfigCheck(),
                         config.requestTimeout(),
+                        config.heartbeatInterval(),
                         InstantSource.system()));
         if (config.promoteWhenReady()) {
             SelfPromotion promotion = new SelfPromotion(replica.memberId(), state.members(), membership::promote);

@@ -41,6 +41,9 @@ public final class Membership {
     /** A learner must have this much of the leader's log (etcd: server.go, readyPercentThreshold). */
     private static final double READY = 0.9;
 
+    /** Heartbeat intervals for the next heartbeat and its response. */
+    private static final int PROGRESS_HEARTBEATS = 3;
+
     private static final long POLL_MILLIS = 20;
 
     private final MemberStore members;
@@ -59,7 +62,8 @@ public final class Membership {
      *
      * @param strict whether changes that could cost the quorum are refused
      */
-    public record Settings(long self, int maxLearners, boolean strict, Duration timeout, InstantSource clock) {}
+    public record Settings(
+            long self, int maxLearners, boolean strict, Duration timeout, Duration heartbeat, InstantSource clock) {}
 
     public Membership(
             MemberStore members,
@@ -161,6 +165,9 @@ public final class Membership {
     }
 
     private CompletableFuture<Void> promoteAsLeader(long id) {
+        if (!raft.leadership().self()) {
+            return refused(EtcdError.NO_LEADER);
+        }
         return tryToPromote(id).whenComplete((done, failure) -> {
             if (failure == null) {
                 promotions.increment();
@@ -206,12 +213,23 @@ public final class Membership {
                 && last.getAsLong() >= READY * raft.lastLogIndex();
     }
 
+    /** Whether a running learner may only seem to lag: the leader learns its progress from heartbeat responses. */
+    private boolean mayHaveCaughtUp(long id) {
+        return raft.leadership().self()
+                && members.find(id)
+                        .filter(Member::learner)
+                        .filter(Member::hasStarted)
+                        .isPresent()
+                && peers.connectedFor(id) != null
+                && !isReady(id);
+    }
+
     private CompletableFuture<byte[]> promoteFor(byte[] query) {
-        if (!raft.leadership().self()) {
-            return refused(EtcdError.NO_LEADER);
-        }
         try {
-            return promoteAsLeader(MemberQuery.parseFrom(query).getId()).thenApply(done -> new byte[0]);
+            long id = MemberQuery.parseFrom(query).getId();
+            return until(() -> !mayHaveCaughtUp(id), settings.heartbeat().multipliedBy(PROGRESS_HEARTBEATS))
+                    .thenCompose(known -> promoteAsLeader(id))
+                    .thenApply(done -> new byte[0]);
         } catch (InvalidProtocolBufferException malformed) {
             return CompletableFuture.failedFuture(malformed);
         }
@@ -230,8 +248,12 @@ public final class Membership {
      * usually committed already.
      */
     private CompletableFuture<Void> until(BooleanSupplier condition) {
+        return until(condition, settings.timeout());
+    }
+
+    private CompletableFuture<Void> until(BooleanSupplier condition, Duration timeout) {
         CompletableFuture<Void> reached = new CompletableFuture<>();
-        poll(condition, System.nanoTime() + settings.timeout().toNanos(), reached);
+        poll(condition, System.nanoTime() + timeout.toNanos(), reached);
         return reached;
     }
 

@@ -170,6 +170,19 @@ class MembershipTest {
                 .hasMessageContaining(EtcdError.MEMBER_NOT_LEARNER.text());
     }
 
+    @Test
+    void learnerThatCaughtUpSinceTheLastHeartbeatIsPromoted() throws Exception {
+        cluster =
+                new LocalCluster(directory, 1, Map.of(Flag.HEARTBEAT_INTERVAL, "1000", Flag.ELECTION_TIMEOUT, "5000"));
+        LocalMember leader = cluster.awaitLeader();
+        long added = addLearner(leader, "m2").getID();
+        LocalMember learner = cluster.join("m2");
+        List.of("a", "b", "c", "last").forEach(leader::put);
+        Eventually.await(LocalCluster.BOUND, () -> "the learner catches up", () -> learner.hasLocally("last"));
+
+        assertThat(promote(leader, added)).isTrue();
+    }
+
     /** Only the leader knows a learner's progress. */
     @Test
     void learnerCanBePromotedThroughAFollower() throws Exception {

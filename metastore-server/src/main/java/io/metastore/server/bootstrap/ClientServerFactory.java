@@ -9,7 +9,6 @@ import io.metastore.server.admission.Admission;
 import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.cluster.Rollback;
-import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.console.Console;
 import io.metastore.server.diagnostics.sampling.Traffic;
@@ -126,19 +125,16 @@ final class ClientServerFactory {
 
         /** Opens the metrics listeners. They need no leader, so liveness probes pass while the member waits for peers. */
         void serveMetrics(BooleanSupplier failed) throws IOException {
-            List<Listener> metrics = listeners.metrics().listeners();
-            if (!metrics.isEmpty()) {
-                listeners.metrics().close();
-                closer.register(GrpcServer.start(settings.ofMetrics(metrics), List.of(), front, failed));
+            if (!listeners.metrics().listeners().isEmpty()) {
+                closer.register(GrpcServer.start(settings.ofMetrics(listeners.metrics()), List.of(), front, failed));
             }
         }
 
         /** Opens the client listeners. */
         RunningMember serve(BooleanSupplier failed) throws IOException {
-            listeners.clients().close();
             GrpcServer grpc = closer.register(GrpcServer.start(settings, services, front, failed));
             grpc.drainWhile(() -> !failed.getAsBoolean() && outlook.hasOrAwaitsLeader(), config.requestTimeout());
-            if (config.http().gateway() && !settings.listen().isEmpty()) {
+            if (config.http().gateway() && !listeners.clients().listeners().isEmpty()) {
                 // Delayed, so that it slows down neither start-up nor the first clients.
                 var unused = threads.timer()
                         .schedule(
@@ -253,7 +249,7 @@ final class ClientServerFactory {
         int loops = config.eventLoops() > 0 ? config.eventLoops() : memory.cores();
         GrpcServer.Settings settings = new GrpcServer.Settings(
                 threads.prefix(),
-                listeners.clients().listeners(),
+                listeners.clients(),
                 maxConnections(memory),
                 config.bounds().connectionsPerAddress(),
                 inProcessName,

@@ -165,6 +165,12 @@ final class MemberStarter {
         Identity identity() {
             return configured.identity();
         }
+
+        /** Whether this is the only member, as far as it knows before it replays the log. */
+        boolean isAlone(StateMachine state) {
+            int stored = state.members().members().size();
+            return forced || (stored == 0 ? configured.founders().size() : stored) == 1;
+        }
     }
 
     private record Peers(
@@ -196,6 +202,9 @@ final class MemberStarter {
         EngineMetrics.bind(instrumentation.metrics(), storage.engine());
         AuthServices callers = AuthServices.start(config, storage.state(), threads, instrumentation.metrics(), closer);
         Cluster cluster = resolveCluster(bootstrap, storage);
+        if (cluster.isAlone(storage.state())) {
+            listeners.clients().listen(); // its clients have no other member to try
+        }
         Peers peers = startPeers(cluster, storage, dialer);
         if (data.isNewlyImported() && !cluster.forced()) {
             ImportQuorum.await(cluster.identity(), storage.state().members().members(), dialer, closing::isDone);

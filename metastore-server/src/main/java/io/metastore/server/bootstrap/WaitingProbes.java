@@ -1,8 +1,8 @@
 package io.metastore.server.bootstrap;
 
 import io.metastore.server.admission.Admission;
-import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.grpc.AddressReservation;
 import io.metastore.server.grpc.GrpcServer;
 import io.metastore.server.grpc.Services;
 import io.metastore.server.http.WaitingEndpoint;
@@ -18,8 +18,8 @@ final class WaitingProbes implements AutoCloseable {
     private @Nullable GrpcServer server;
 
     void start(ServerConfig config, ClientListeners listeners, String threadPrefix) throws IOException {
-        List<Listener> metrics = listeners.metrics().listeners();
-        if (metrics.isEmpty() || server != null) {
+        AddressReservation metrics = listeners.metrics();
+        if (metrics.listeners().isEmpty() || server != null) {
             return;
         }
         GrpcServer.Settings settings = new GrpcServer.Settings(
@@ -36,7 +36,6 @@ final class WaitingProbes implements AutoCloseable {
                 config.keepAlive(),
                 config.reusePort());
         WaitingEndpoint http = new WaitingEndpoint();
-        listeners.metrics().close();
         server = GrpcServer.start(
                 settings.ofMetrics(metrics),
                 List.of(),

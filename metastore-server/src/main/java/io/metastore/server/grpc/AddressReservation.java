@@ -1,6 +1,7 @@
 package io.metastore.server.grpc;
 
 import io.metastore.server.config.Listener;
+import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.SocketAddress;
@@ -12,17 +13,22 @@ import java.nio.channels.UnresolvedAddressException;
 import java.nio.channels.UnsupportedAddressTypeException;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
- * Holds the ports of listeners while a member starts. The sockets are bound but do not listen: no other server can take the
- * ports, and clients are refused at once and try another member. Close it just before the listeners bind. Not thread-safe.
+ * Holds the ports of listeners while a member starts. Until {@link #listen}, the sockets are only bound: no other server can
+ * take the ports, and clients are refused at once and try another member. Not thread-safe.
  */
 public final class AddressReservation implements AutoCloseable {
     private final List<Listener> listeners;
     private final List<SocketChannel> sockets = new ArrayList<>();
+    private final Map<Listener, ListeningPort> listening = new IdentityHashMap<>();
+    private final boolean reusePort;
 
-    private AddressReservation(List<Listener> listeners) {
+    private AddressReservation(List<Listener> listeners, boolean reusePort) {
+        this.reusePort = reusePort;
         this.listeners = List.copyOf(listeners);
     }
 
@@ -32,24 +38,28 @@ public final class AddressReservation implements AutoCloseable {
      * @throws IOException if an address cannot be bound; nothing is left open then
      */
     public static AddressReservation of(List<Listener> listeners, boolean reusePort) throws IOException {
-        AddressReservation reservation = new AddressReservation(listeners);
+        AddressReservation reservation = new AddressReservation(listeners, reusePort);
         for (Listener listener : listeners) {
             try {
                 if (listener.address() instanceof UnixDomainSocketAddress file) {
                     checkSocketFile(file);
                 } else {
-                    reservation.reservePort(listener.address(), reusePort);
+                    reservation.reservePort(listener.address());
                 }
             } catch (IOException | UnresolvedAddressException | UnsupportedAddressTypeException failure) {
                 reservation.close();
-                String reason = failure.getMessage() == null ? failure.toString() : failure.getMessage();
-                throw new IOException("Failed to bind to address " + listener.address() + ": " + reason, failure);
+                throw bindFailure(listener, failure);
             }
         }
         return reservation;
     }
 
-    private void reservePort(SocketAddress address, boolean reusePort) throws IOException {
+    private static IOException bindFailure(Listener listener, Exception failure) {
+        String reason = failure.getMessage() == null ? failure.toString() : failure.getMessage();
+        return new IOException("Failed to bind to address " + listener.address() + ": " + reason, failure);
+    }
+
+    private void reservePort(SocketAddress address) throws IOException {
         SocketChannel socket = SocketChannel.open();
         sockets.add(socket);
         if (reusePort) {
@@ -80,8 +90,38 @@ public final class AddressReservation implements AutoCloseable {
         return listeners;
     }
 
+    /** Makes new TCP connections wait for the server. A refused gRPC client would back off for a second or more. */
+    public void listen() throws IOException {
+        unbind();
+        for (Listener listener : listeners) {
+            if (!(listener.address() instanceof UnixDomainSocketAddress)) {
+                try {
+                    listening.put(listener, ListeningPort.open(listener.address(), reusePort, Epoll.isAvailable()));
+                } catch (IOException failure) {
+                    throw bindFailure(listener, failure);
+                }
+            }
+        }
+    }
+
+    /** Returns the socket for one of {@link #listeners}, which the caller must bind at once. */
+    ListenSocket release(Listener listener) throws IOException {
+        unbind();
+        ListeningPort port = listening.get(listener);
+        return port == null
+                ? ListenSocket.of(listener.address(), Epoll.isAvailable())
+                : new ListenSocket(listener.address(), null, port::toChannel, Epoll.isAvailable());
+    }
+
     @Override
     public void close() throws IOException {
+        unbind();
+        for (ListeningPort port : listening.values()) {
+            port.close();
+        }
+    }
+
+    private void unbind() throws IOException {
         for (SocketChannel socket : sockets) {
             socket.close();
         }

@@ -104,7 +104,7 @@ public final class GrpcServer implements AutoCloseable {
      */
     public record Settings(
             String threadPrefix,
-            List<Listener> listen,
+            AddressReservation addresses,
             int maxConnections,
             int maxConnectionsPerAddress,
             String inProcessName,
@@ -119,10 +119,10 @@ public final class GrpcServer implements AutoCloseable {
          * Settings for dedicated metrics ports, which see little traffic: fewer connections and one
          * event loop.
          */
-        public Settings ofMetrics(List<Listener> listeners) {
+        public Settings ofMetrics(AddressReservation metrics) {
             return new Settings(
                     threadPrefix + "metrics-",
-                    listeners,
+                    metrics,
                     FileDescriptorQuota.METRICS.connections(),
                     maxConnectionsPerAddress,
                     inProcessName,
@@ -181,9 +181,9 @@ public final class GrpcServer implements AutoCloseable {
         GrpcServer server;
         try {
             List<SocketAddress> bound = new ArrayList<>();
-            for (Listener listen : settings.listen()) {
+            for (Listener listen : settings.addresses().listeners()) {
                 ProtocolDetector.Offer offer = offer(listen, front, rejected);
-                ListenSocket socket = ListenSocket.of(listen.address(), epoll);
+                ListenSocket socket = settings.addresses().release(listen);
                 socket.free();
                 if (!listen.traffic().hasGrpc()) {
                     httpPorts.add(httpPort(settings, socket, offer, sockets));
@@ -237,7 +237,7 @@ public final class GrpcServer implements AutoCloseable {
                 .directExecutor()
                 .addStreamTracerFactory(sockets.calls)
                 .decompressorRegistry(DECOMPRESSORS)
-                .withOption(ChannelOption.SO_BACKLOG, 1024)
+                .withOption(ChannelOption.SO_BACKLOG, ListeningPort.BACKLOG)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(256 << 10, 1 << 20))
                 .withChildOption(ChannelOption.ALLOCATOR, settings.buffers())
                 .withChildOption(

@@ -61,7 +61,7 @@ class GrpcServerTest {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
         GrpcServer.Settings settings = new GrpcServer.Settings(
                 "test-",
-                List.of(new Listener(address, true, false, traffic)),
+                AddressReservation.of(List.of(new Listener(address, true, false, traffic)), false),
                 10,
                 10,
                 "test",

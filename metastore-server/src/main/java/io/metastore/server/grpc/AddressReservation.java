@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Holds the ports of listeners while a member starts. Until {@link #listen}, the sockets are only bound: no other server can
@@ -24,7 +23,7 @@ import java.util.Map;
 public final class AddressReservation implements AutoCloseable {
     private final List<Listener> listeners;
     private final List<SocketChannel> sockets = new ArrayList<>();
-    private final Map<Listener, ListeningPort> listening = new IdentityHashMap<>();
+    private final IdentityHashMap<Listener, ListeningPort> listening = new IdentityHashMap<>();
     private final boolean reusePort;
 
     private AddressReservation(List<Listener> listeners, boolean reusePort) {

@@ -179,7 +179,12 @@ public final class GrpcServer implements AutoCloseable {
                 new FiniteCalls(services));
         var unused = acceptLoop.scheduleWithFixedDelay(sockets.stalled::check, 1, 1, TimeUnit.SECONDS);
         GrpcServer server;
+        Server inProcess = null;
         try {
+            // First, because the gateway calls it, and a request may already wait on a port.
+            if (!services.isEmpty()) {
+                inProcess = inProcess(settings, services, sockets).start();
+            }
             List<SocketAddress> bound = new ArrayList<>();
             for (Listener listen : settings.addresses().listeners()) {
                 ProtocolDetector.Offer offer = offer(listen, front, rejected);
@@ -194,9 +199,6 @@ public final class GrpcServer implements AutoCloseable {
                 servers.add(listener);
                 listener.getListenSockets().forEach(address -> bound.add(socket.bound(address)));
             }
-            Server inProcess = services.isEmpty()
-                    ? null
-                    : inProcess(settings, services, sockets).start();
             server = new GrpcServer(
                     acceptLoop,
                     loops,
@@ -207,7 +209,7 @@ public final class GrpcServer implements AutoCloseable {
             new GrpcServer(
                             acceptLoop,
                             loops,
-                            new GracefulStop(connections, sockets.calls, servers, null),
+                            new GracefulStop(connections, sockets.calls, servers, inProcess),
                             httpPorts,
                             List.of())
                     .close();

@@ -48,12 +48,15 @@ class EarlyClientsTest {
                 starting = start("");
                 awaitPeerPort();
                 client = new Socket(InetAddress.getLoopbackAddress(), clientPort);
-                client.getOutputStream().write("GET /version HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+                client.setSoTimeout(60_000);
+                client.getOutputStream()
+                        .write("POST /v3/cluster/member/list HTTP/1.0\r\nContent-Length: 2\r\n\r\n{}"
+                                .getBytes(US_ASCII));
                 assertThat(starting).isNotDone();
             }
             try (client) {
                 assertThat(new String(client.getInputStream().readAllBytes(), US_ASCII))
-                        .contains("200 OK", "etcdserver");
+                        .contains("200 OK", url(peerPort));
             } finally {
                 starting.get().close();
             }

@@ -121,8 +121,11 @@ public final class AddressReservation implements AutoCloseable {
     }
 
     private void unbind() throws IOException {
-        for (SocketChannel socket : sockets) {
-            socket.close();
+        while (!sockets.isEmpty()) {
+            try (SocketChannel socket = sockets.remove(0)) {
+                // A process that the application is starting holds a copy of the socket, which must not block a bind.
+                socket.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+            }
         }
     }
 }

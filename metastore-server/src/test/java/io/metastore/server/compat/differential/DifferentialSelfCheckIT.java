@@ -50,7 +50,9 @@ class DifferentialSelfCheckIT {
                 Side second = new Side("faulty", b, member -> proxy.channel())) {
             Difference found = catchThrowableOfType(Difference.class, () -> run(first, second));
 
-            assertThat(proxy.alteredCount()).as("injected faults").isPositive();
+            assertThat(proxy.alteredCount())
+                    .as("faults injected before %s", found)
+                    .isPositive();
             assertThat(found)
                     .as("difference after %d injected faults", proxy.alteredCount())
                     .isNotNull();

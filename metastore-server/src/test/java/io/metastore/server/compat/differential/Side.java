@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
+import io.metastore.server.compat.StorageVersions;
 import io.metastore.server.process.ProcessMember;
 import java.io.IOException;
 import java.net.URI;
@@ -31,6 +32,7 @@ final class Side implements AutoCloseable {
 
     /** The dialer may insert a proxy in front of the process. */
     Side(String name, ProcessMember member, Function<ProcessMember, ManagedChannel> dialer) {
+        StorageVersions.awaitCurrent(member);
         this.name = name;
         this.member = member;
         this.dialer = dialer;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.StatusRequest;
+import io.metastore.server.compat.StorageVersions;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessMember;
@@ -51,6 +51,7 @@ abstract class EtcdctlContract {
         etcd.launch();
         other = new ProcessMember(compared, directory.resolve("other")).start();
         etcd.awaitReady();
+        StorageVersions.awaitCurrent(etcd, other);
         atEtcd = new Shell(etcdctl, etcd, Files.createDirectory(directory.resolve("at-etcd")));
         atOther = new Shell(etcdctl, other, Files.createDirectory(directory.resolve("at-other")));
     }
@@ -297,7 +298,7 @@ abstract class EtcdctlContract {
         same("downgrade", "cancel");
         same("downgrade", "enable", "3.6.4");
         same("downgrade", "enable", "3.5");
-        awaitStorageVersion("3.6.0");
+        StorageVersions.await("3.6.0", etcd, other);
         same("downgrade", "validate", "3.6");
         same("downgrade", "validate", "3.5");
         same("downgrade", "enable", "3.5");
@@ -305,23 +306,8 @@ abstract class EtcdctlContract {
         same("endpoint", "status", "-w", "json");
         same("downgrade", "cancel", "-w", "json");
         same("endpoint", "status", "-w", "fields");
-        awaitStorageVersion("3.7.0");
+        StorageVersions.await("3.7.0", etcd, other);
         same("endpoint", "status", "-w", "json");
-    }
-
-    /** Waits until both servers report this storage version. */
-    private void awaitStorageVersion(String storageVersion) {
-        for (ProcessMember member : List.of(etcd, other)) {
-            var channel = member.channel();
-            Eventually.await(
-                    BOUND,
-                    () -> "%s is of storage version %s".formatted(member.endpoint(), storageVersion),
-                    () -> MaintenanceGrpc.newBlockingStub(channel)
-                            .status(StatusRequest.getDefaultInstance())
-                            .getStorageVersion()
-                            .equals(storageVersion));
-            channel.shutdownNow();
-        }
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.server.compat.StorageVersions;
 import io.metastore.server.compat.etcdctl.Etcdctl.Result;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
@@ -83,6 +84,7 @@ class TlsIT {
         try (ProcessMember etcd = new ProcessMember(Binaries.etcd(), directory.resolve("etcd")).start();
                 ProcessMember metastore =
                         new ProcessMember(Binaries.metastore(), directory.resolve("metastore")).start()) {
+            StorageVersions.awaitCurrent(etcd);
             assertSameResponses(etcd, metastore, "without an alarm");
             for (AlarmType alarm : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
                 for (ProcessMember member : List.of(etcd, metastore)) {

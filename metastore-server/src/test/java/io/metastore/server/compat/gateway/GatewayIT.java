@@ -5,6 +5,7 @@ import static io.metastore.server.http.RawWebSocket.sendFrame;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.compat.StorageVersions;
 import io.metastore.server.compat.gateway.JsonRequests.Request;
 import io.metastore.server.http.RawHttp;
 import io.metastore.server.http.RawWebSocket;
@@ -52,6 +53,7 @@ class GatewayIT {
         System.out.println("GatewayIT seed " + seed);
         etcd = new ProcessMember(Binaries.etcd().withFlags(FLAGS), directory.resolve("etcd")).start();
         ours = new ProcessMember(Binaries.metastore().withFlags(FLAGS), directory.resolve("ours")).start();
+        StorageVersions.awaitCurrent(etcd);
         gateways = new GatewayPair(etcd.endpoint(), ours.endpoint());
     }
 

@@ -2,6 +2,7 @@ package io.metastore.server.compat.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.compat.StorageVersions;
 import io.metastore.server.compat.gateway.JsonRequests.Request;
 import io.metastore.server.http.RawHttp;
 import io.metastore.server.process.ProcessMember;
@@ -29,6 +30,7 @@ public final class GatewayRun {
     }
 
     public void run(ProcessMember etcd, ProcessMember ours, int steps) throws IOException {
+        StorageVersions.awaitCurrent(etcd);
         try (GatewayPair gateways = new GatewayPair(etcd.endpoint(), ours.endpoint())) {
             for (Request request : JsonRequests.administrator()) {
                 assertThat(gateways.compare(request).status()).isEqualTo(200);

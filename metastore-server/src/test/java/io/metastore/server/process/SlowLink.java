@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,6 +45,7 @@ public final class SlowLink implements AutoCloseable {
 
     private final Shape shape;
     private final ServerSocket listener = new ServerSocket();
+    private final CompletableFuture<Void> accepting;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final ExecutorService threads = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "slow-link");
@@ -60,15 +62,23 @@ public final class SlowLink implements AutoCloseable {
         this.shape = shape;
         listener.setReceiveBufferSize(BUFFER_BYTES);
         listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        threads.submit(() -> {
-            while (true) {
-                connect(listener.accept(), targetPort);
-            }
-        });
+        accepting = CompletableFuture.runAsync(() -> accept(targetPort), threads);
     }
 
     public int port() {
         return listener.getLocalPort();
+    }
+
+    private void accept(int targetPort) {
+        try {
+            while (true) {
+                connect(listener.accept(), targetPort);
+            }
+        } catch (IOException e) {
+            if (!listener.isClosed()) {
+                throw new UncheckedIOException(e);
+            }
+        }
     }
 
     private void connect(Socket caller, int targetPort) throws IOException {
@@ -140,6 +150,7 @@ public final class SlowLink implements AutoCloseable {
         threads.shutdownNow();
         try {
             listener.close();
+            accepting.join(); // the port stays bound until the thread has left accept()
             disconnect(sockets.toArray(Socket[]::new));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

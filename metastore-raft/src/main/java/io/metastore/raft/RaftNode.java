@@ -515,7 +515,7 @@ public final class RaftNode implements AutoCloseable {
 
     /**
      * Starts a leadership transfer to a voter, which first receives the whole log. The transfer finishes or aborts
-     * within an election timeout.
+     * within an election timeout, or within two if the target is still acknowledging entries that were in flight.
      *
      * @throws RaftException.Refused if this member is not the leader or the target is not eligible
      */

@@ -41,8 +41,7 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Completes when the target is the leader. Each attempt stalls writes for up to an election timeout, so retries
-     * back off.
+     * Completes when the target is the leader. Each attempt stalls writes, so retries back off.
      *
      * @param abandoned whether the caller has stopped waiting, which ends the retries
      */
@@ -82,7 +81,10 @@ public final class LeadershipTransfer {
                 return;
             }
             long now = System.nanoTime();
-            if (raft.leadership().self() && now - tryAtNanos >= 0 && begin(member)) {
+            if (!raft.leadership().self()) {
+                // However long an attempt lasts, clients are served before the next one.
+                tryAtNanos = now + Math.max(tryAtNanos - now, electionTimeout.toNanos());
+            } else if (now - tryAtNanos >= 0 && begin(member)) {
                 pauseNanos *= 2;
                 tryAtNanos = now + pauseNanos;
             }

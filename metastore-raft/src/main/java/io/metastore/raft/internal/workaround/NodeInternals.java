@@ -26,6 +26,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.StampedLock;
 
@@ -44,6 +45,10 @@ final class NodeInternals {
     private final Field configuration = field(NodeImpl.class, "conf");
     private final Field leaderTimestamp = field(NodeImpl.class, "lastLeaderTimestamp");
     private final Method electionTimeout = method(NodeImpl.class, "handleElectionTimeout");
+    private final Field transferTimer = field(NodeImpl.class, "transferTimer");
+    private final Field transfer = field(NodeImpl.class, "stopTransferArg");
+    private final Field transferTarget = field(nested(NodeImpl.class, "StopTransferArg"), "peer");
+    private final Method transferTimeout = method(NodeImpl.class, "handleTransferTimeout", long.class, PeerId.class);
     private final Field commitIndex = field(BallotBox.class, "lastCommittedIndex");
     private final Field commitLock = field(BallotBox.class, "stampedLock");
     private final Field replicatorOptions = field(ReplicatorGroupImpl.class, "commonOptions");
@@ -121,6 +126,23 @@ final class NodeInternals {
 
     void fireElectionTimeout() {
         invoke(electionTimeout, node);
+    }
+
+    /** Requires a leadership transfer in progress, as does {@link #transferTimer()}. */
+    PeerId transferTarget() {
+        return (PeerId) get(transferTarget, get(transfer, node));
+    }
+
+    ScheduledFuture<?> transferTimer() {
+        return (ScheduledFuture<?>) get(transferTimer, node);
+    }
+
+    void setTransferTimer(ScheduledFuture<?> timer) {
+        set(transferTimer, node, timer);
+    }
+
+    void abortTransfer(long transferTerm, PeerId target) {
+        invoke(transferTimeout, node, transferTerm, target);
     }
 
     void resetCommitIndex(long index) {

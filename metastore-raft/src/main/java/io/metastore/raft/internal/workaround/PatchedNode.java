@@ -250,6 +250,24 @@ public final class PatchedNode extends NodeImpl {
         }
     }
 
+    @Override
+    public Status transferLeadershipTo(PeerId target) {
+        writeLock.lock();
+        try {
+            Status status = super.transferLeadershipTo(target);
+            if (status.isOk() && isTransferring()) {
+                TransferTimeout.start(this);
+            }
+            return status;
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
+    boolean isTransferring() {
+        return getNodeState() == State.STATE_TRANSFERRING;
+    }
+
     /**
      * Decides by term, log and leader lease only (Ongaro's thesis, 4.1). jraft also requires the candidate to be a voter in the
      * local configuration, so a member that missed a promotion could block every election. A pre-vote is not recorded, which

@@ -93,13 +93,8 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
             case PROPOSED_TWICE -> trial(mutant, List.of(FOLLOWER_ALONE), Rule.APPLIED_AT_MOST_ONCE);
             case TERM_NOT_CHECKED -> trial(mutant, List.of(LATE_FORWARDS, LATE_FORWARDS), Rule.APPLIED_AT_MOST_ONCE);
             case REFUSED_AND_DONE -> trial(mutant, List.of(SLOW_NETWORK), Rule.REFUSED_HAS_NO_EFFECT);
-            // The proposer retries a rejected entry, and reports the rejection only when its time runs out.
             case REFUSED_IN_DOUBT ->
-                trial(
-                        mutant,
-                        List.of(LEADER_HEARS_NOTHING, LEADER_HEARS_NOTHING),
-                        Rule.REFUSED_HAS_NO_EFFECT,
-                        Rule.APPLIED_AT_MOST_ONCE);
+                trial(mutant, List.of(LEADER_HEARS_NOTHING, LEADER_HEARS_NOTHING), Rule.REFUSED_HAS_NO_EFFECT);
             case HEADER_READ_LATE -> trial(mutant, List.of(SLOW_NETWORK), Rule.ANSWER_IS_TRUE);
             case PREVIOUS_IS_NEW -> trial(mutant, List.of(), Rule.ANSWER_IS_TRUE, Rule.REGISTER_IS_LINEARIZABLE);
             case PUT_SKIPPED -> trial(mutant, List.of(KILL_FOLLOWER), Rule.MEMBERS_AGREE);

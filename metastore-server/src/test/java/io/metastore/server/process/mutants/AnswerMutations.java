@@ -1,7 +1,9 @@
 package io.metastore.server.process.mutants;
 
+import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
+import io.metastore.raft.Proposal;
 import io.metastore.raft.RaftException;
 import io.metastore.storage.mvcc.BodyBuilder;
 import io.metastore.storage.mvcc.Head;
@@ -10,6 +12,7 @@ import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.mvcc.WriteTxn;
 import io.metastore.storage.state.Outcome;
+import java.lang.reflect.Method;
 import java.util.Arrays;
 import net.bytebuddy.asm.Advice;
 
@@ -43,13 +46,14 @@ public final class AnswerMutations {
         return new BodyBuilder(1).message(PutResponse.PREV_KV_FIELD_NUMBER, now).build();
     }
 
-    /** Turns an unknown outcome into a definite rejection. */
-    public static RaftException certain(RaftException why) {
-        if (!(why instanceof RaftException.OutcomeUnknown)) {
-            return why;
+    /** Reports an unknown outcome to the client as a rejection. The proposer would retry a rejection by Raft. */
+    public static void certain(Proposal proposal, RaftException why) throws ReflectiveOperationException {
+        if (why instanceof RaftException.OutcomeUnknown) {
+            Method fail = proposal.getClass().getDeclaredMethod("failOnOrigin", Throwable.class);
+            fail.setAccessible(true);
+            fail.invoke(proposal, EtcdError.TOO_MANY_REQUESTS.exception());
+            Effect.count();
         }
-        Effect.count();
-        return new RaftException.Refused(RaftException.Reason.BUSY, String.valueOf(why.getMessage()));
     }
 
     /** Strips the lease from a stored record before it is hashed. */
@@ -91,14 +95,14 @@ public final class AnswerMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Certain {
 
         private Certain() {}
 
         @Advice.OnMethodEnter
-        static void enter(@Advice.Argument(value = 1, readOnly = false) RaftException why) {
-            why = certain(why);
+        static void enter(@Advice.Argument(0) Proposal proposal, @Advice.Argument(1) RaftException why)
+                throws ReflectiveOperationException {
+            certain(proposal, why);
         }
     }
 

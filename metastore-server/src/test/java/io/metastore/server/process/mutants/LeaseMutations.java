@@ -2,8 +2,11 @@ package io.metastore.server.process.mutants;
 
 import io.metastore.raft.Leadership;
 import io.metastore.raft.RaftNode;
+import io.metastore.server.replication.Proposer;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.Outcome;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -41,6 +44,10 @@ public final class LeaseMutations {
         }
         Effect.count();
         return OptionalLong.of(now.term());
+    }
+
+    public static CompletableFuture<Outcome> proposeInAnyRole(Proposer proposer, Command command) {
+        return proposer.submit(command);
     }
 
     /** Returns a TTL without contacting the leader, or null if this member is the leader. */
@@ -96,6 +103,24 @@ public final class LeaseMutations {
         @Advice.OnMethodExit
         static void exit(@Advice.FieldValue("raft") RaftNode raft, @Advice.Return(readOnly = false) OptionalLong term) {
             term = termOfAnyone(raft, term);
+        }
+    }
+
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
+    static final class ProposedByAnyone {
+
+        private ProposedByAnyone() {}
+
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+        static CompletableFuture<Outcome> enter(@Advice.This Proposer proposer, @Advice.Argument(0) Command command) {
+            return proposeInAnyRole(proposer, command);
+        }
+
+        @Advice.OnMethodExit
+        static void exit(
+                @Advice.Enter CompletableFuture<Outcome> proposed,
+                @Advice.Return(readOnly = false) CompletableFuture<Outcome> outcome) {
+            outcome = proposed;
         }
     }
 

@@ -3,9 +3,11 @@ package io.metastore.server.process.mutants;
 import static net.bytebuddy.matcher.ElementMatchers.named;
 import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
 
+import com.google.common.collect.ImmutableList;
 import io.metastore.server.process.weaving.WovenJar;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Collectors;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -17,7 +19,7 @@ import net.bytebuddy.matcher.ElementMatcher;
 import net.bytebuddy.pool.TypePool;
 import org.jspecify.annotations.Nullable;
 
-/** A defect to inject into one server method. Each is a plausible bug, or one that a similar store has had. */
+/** A defect to inject into the server. Each is a plausible bug, or one that a similar store has had. */
 public enum Mutant {
     READS_ASK_NOBODY(
             "a linearizable read skips the ReadIndex quorum check",
@@ -137,8 +139,12 @@ public enum Mutant {
             LeaseMutations.Shortened.class),
     LEASE_ENDED_BY_ANY(
             "followers also expire leases, although they see no keep-alives",
-            method("io.metastore.server.lease.RaftLeader", "readyTerm", 0),
-            LeaseMutations.CountedByAnyone.class),
+            new Change(
+                    method("io.metastore.server.lease.RaftLeader", "readyTerm", 0),
+                    LeaseMutations.CountedByAnyone.class),
+            new Change(
+                    method("io.metastore.server.replication.Proposer", "submitOnce", 1),
+                    LeaseMutations.ProposedByAnyone.class)),
     LEASE_NOT_RENEWED(
             "a follower acknowledges keep-alives without forwarding them to the leader",
             method("io.metastore.server.lease.LeaderLeases", "renew", 1),
@@ -157,15 +163,20 @@ public enum Mutant {
             MemberMutations.NotNoted.class);
 
     private final String defect;
-    private final Target target;
-    private final @Nullable Class<?> advice;
+    private final ImmutableList<Change> changes;
 
     private record Target(String type, String method, int arguments) {}
 
+    private record Change(Target target, @Nullable Class<?> advice) {}
+
     Mutant(String defect, Target target, @Nullable Class<?> advice) {
+        this(defect, new Change(target, advice));
+    }
+
+    /** A defect that several classes guard against needs one change in each. */
+    Mutant(String defect, Change... changes) {
         this.defect = defect;
-        this.target = target;
-        this.advice = advice;
+        this.changes = ImmutableList.copyOf(changes);
     }
 
     /** Returns a one-line description of the defect. */
@@ -175,25 +186,31 @@ public enum Mutant {
 
     /** Returns the JVM options that inject this defect. The directory holds the agent jar and the effect counts. */
     public String javaOptions(Path directory) {
-        String agent =
-                WovenJar.write(directory.resolve("mutant.jar"), Map.of(target.type(), changedClass()), Effect.class);
+        String agent = WovenJar.write(directory.resolve("mutant.jar"), changedClasses(), Effect.class);
         return agent + " " + Effect.option(directory);
     }
 
-    /** The class file with the defect. */
-    byte[] changedClass() {
+    /** The class files with the defect, by class name. */
+    Map<String, byte[]> changedClasses() {
+        return changes.stream()
+                .collect(Collectors.toMap(
+                        change -> change.target().type(), change -> changedClass(change.target(), change.advice())));
+    }
+
+    private static byte[] changedClass(Target target, @Nullable Class<?> advice) {
         ClassFileLocator classes = ClassFileLocator.ForClassLoader.of(Mutant.class.getClassLoader());
         TypePool types = TypePool.Default.of(classes);
         return new ByteBuddy()
                 // Redefining a class cannot add fields or methods.
                 .with(Implementation.Context.Disabled.Factory.INSTANCE)
                 .redefine(types.describe(target.type()).resolve(), classes)
-                .visit(change(types, classes))
+                .visit(change(target, advice, types, classes))
                 .make()
                 .getBytes();
     }
 
-    private AsmVisitorWrapper change(TypePool types, ClassFileLocator classes) {
+    private static AsmVisitorWrapper change(
+            Target target, @Nullable Class<?> advice, TypePool types, ClassFileLocator classes) {
         ElementMatcher.Junction<MethodDescription> method =
                 named(target.method()).and(takesArguments(target.arguments()));
         if (advice == null) {

@@ -1,5 +1,6 @@
 package io.metastore.server.metrics.slowlog;
 
+import java.util.List;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -10,6 +11,11 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class WorkClocks {
     /** The interval between calls to {@link #sampleCollections}. */
     public static final Duration INTERVAL = Duration.ofMillis(100);
+
+    /** Concurrent collectors report their cycles beside their pauses. */
+    private static final List<GarbageCollectorMXBean> PAUSES = ManagementFactory.getGarbageCollectorMXBeans().stream()
+            .filter(collector -> !collector.getName().endsWith("Cycles"))
+            .toList();
 
     /** The working time of one thread, including its current task. */
     public static final class Clock {
@@ -55,9 +61,8 @@ public final class WorkClocks {
 
     static long gcNanos() {
         long millis = 0;
-        for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
-            // Concurrent collectors report their cycles beside their pauses.
-            millis += collector.getName().endsWith("Cycles") ? 0 : collector.getCollectionTime();
+        for (GarbageCollectorMXBean collector : PAUSES) {
+            millis += collector.getCollectionTime();
         }
         return TimeUnit.MILLISECONDS.toNanos(millis);
     }

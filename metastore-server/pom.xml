@@ -499,7 +499,7 @@
             <configuration>
               <skip>${training.skip}</skip>
               <target>
-                <exec executable="${dist.directory}/bin/metastore" timeout="180000" output="${project.build.directory}/training.log">
+                <exec executable="${dist.directory}/bin/metastore" timeout="900000" output="${project.build.directory}/training.log">
                   <arg value="train"/>
                 </exec>
               </target>

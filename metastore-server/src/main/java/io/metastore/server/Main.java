@@ -1,5 +1,6 @@
 package io.metastore.server;
 
+import io.metastore.server.cli.CompilerWarmUp;
 import io.metastore.raft.FatalHandler;
 import io.metastore.server.cli.Commands;
 import io.metastore.server.cli.EtcdLookalike;
@@ -57,6 +58,7 @@ public final class Main {
                         "stop"));
         EtcdLookalike.logReady(config.front().listeners(), server.clientEndpoints(), log);
         manager.ready();
+        CompilerWarmUp.memberIsReady();
         server.awaitTermination();
     }
 

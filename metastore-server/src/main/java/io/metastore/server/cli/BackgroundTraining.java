@@ -19,7 +19,7 @@ final class BackgroundTraining {
     /** Keeps the run away from this member's warm-up, and out of short-lived processes such as those of tests. */
     private static final long DELAY_MINUTES = 5;
 
-    private static final long TIMEOUT_MINUTES = 10;
+    private static final long TIMEOUT_MINUTES = 30;
     private static final long REQUIRED_FREE_BYTES = 1536L << 20;
 
     private BackgroundTraining() {}

@@ -49,6 +49,7 @@ public final class Commands {
             // Flag parsing and log set-up are part of every start, so the training run includes them.
             return runConfigured(List.of(), Map.of(), (config, log) -> TrainingRun.run(System.out, System.err));
         }
+        CompilerWarmUp.start();
         shortenDnsCache();
         // The server does not use SNI, and the JDK fails the handshake for names that Go clients send, such as etcd_1.
         System.getProperties().putIfAbsent("jdk.tls.server.disableExtensions", "server_name");

@@ -1,5 +1,6 @@
 package io.metastore.server.cli;
 
+import io.metastore.server.cli.TrainingLoad.Mix;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
@@ -40,8 +41,8 @@ final class TrainingClient {
     }
 
     /**
-     * Writes certificates to the given directory and prints a line. Then, for each input line with a number of rounds and
-     * client URLs, runs that load on every URL and prints how many rounds succeeded.
+     * Writes certificates to the given directory and prints a line. Then, for each input line with a mix, a number of
+     * rounds and client URLs, runs that load on every URL and prints how many rounds succeeded.
      */
     public static void main(String[] arguments) throws Exception {
         LogSetup.untilConfigured();
@@ -51,7 +52,7 @@ final class TrainingClient {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             List<String> words = List.of(line.split(" ", -1));
-            System.out.println(client.load(words.subList(1, words.size()), Integer.parseInt(words.get(0))));
+            System.out.println(client.load(words.subList(2, words.size()), Mix.valueOf(words.get(0)), Integer.parseInt(words.get(1))));
         }
     }
 
@@ -66,7 +67,7 @@ final class TrainingClient {
         long succeeded = 0;
         try {
             while (System.nanoTime() - end < 0) {
-                succeeded += client.load(URI.create("http://" + arguments.get(0)), ROUNDS_PER_PASS);
+                succeeded += client.load(URI.create("http://" + arguments.get(0)), Mix.ALL, ROUNDS_PER_PASS);
             }
             out.println(succeeded);
             return 0;
@@ -79,11 +80,11 @@ final class TrainingClient {
         }
     }
 
-    private long load(List<String> urls, int rounds) throws ExecutionException, InterruptedException {
+    private long load(List<String> urls, Mix mix, int rounds) throws ExecutionException, InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(urls.size());
         try {
             List<Future<Long>> loads = urls.stream()
-                    .map(url -> threads.submit(() -> load(URI.create(url), rounds)))
+                    .map(url -> threads.submit(() -> load(URI.create(url), mix, rounds)))
                     .toList();
             long succeeded = 0;
             for (Future<Long> load : loads) {
@@ -95,7 +96,7 @@ final class TrainingClient {
         }
     }
 
-    private long load(URI url, int rounds) throws IOException, ExecutionException, InterruptedException {
+    private long load(URI url, Mix mix, int rounds) throws IOException, ExecutionException, InterruptedException {
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(
                         new InetSocketAddress(url.getHost(), url.getPort()))
                 .directExecutor();
@@ -113,7 +114,7 @@ final class TrainingClient {
         }
         ManagedChannel channel = builder.build();
         try {
-            return new TrainingLoad(channel, rounds).run();
+            return new TrainingLoad(channel, rounds).run(mix);
         } finally {
             channel.shutdownNow();
         }

@@ -34,12 +34,9 @@ import java.util.concurrent.TimeUnit;
  * gets, paged lists and leases. Failed calls are ignored, because a slow machine can cause an election.
  */
 final class TrainingLoad {
-    private static final int CLIENTS = 4;
+    private static final int CLIENTS = 8;
     private static final int KEYS = 1_000;
     private static final int SNAPSHOTS = 2;
-
-    /** Only the longest load, that of the single member, includes bulk requests. */
-    private static final int MIN_ROUNDS_FOR_BULK = 600;
 
     private static final int BULK_KEYS = 16_000;
     private static final int PUTS_PER_TXN = 100;
@@ -47,17 +44,24 @@ final class TrainingLoad {
     private static final ByteString SMALL = ByteString.copyFrom(new byte[256]);
     private static final ByteString LARGE = ByteString.copyFrom(new byte[5_000]);
 
+    /** The requests of a load. */
+    enum Mix {
+        COMMON,
+        /** Adds snapshots and requests for past revisions. */
+        ALL,
+        ALL_AND_BULK
+    }
+
     private final ManagedChannel channel;
     private final int rounds;
 
-    /** The length is a count and not a time, so that a slow machine produces the same cache. */
     TrainingLoad(ManagedChannel channel, int rounds) {
         this.channel = channel;
         this.rounds = rounds;
     }
 
     /** Returns the number of successful rounds of requests. */
-    long run() throws ExecutionException, InterruptedException {
+    long run(Mix mix) throws ExecutionException, InterruptedException {
         WatchGrpc.newStub(channel)
                 .watch(new Ignored())
                 .onNext(WatchRequest.newBuilder()
@@ -77,11 +81,13 @@ final class TrainingLoad {
             for (Future<Long> client : all) {
                 succeeded += client.get();
             }
-            if (rounds >= MIN_ROUNDS_FOR_BULK) {
+            if (mix == Mix.ALL_AND_BULK) {
                 sendBulkRequests();
             }
-            takeSnapshots();
-            new TrainingHistory(channel).run();
+            if (mix != Mix.COMMON) {
+                takeSnapshots();
+                new TrainingHistory(channel).run();
+            }
             return succeeded;
         } finally {
             clients.shutdownNow();
@@ -95,7 +101,7 @@ final class TrainingLoad {
             KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
             try {
                 ByteString key = key(i % KEYS);
-                usual(i % 5 == 0 ? kv : kv.withDeadlineAfter(20, TimeUnit.SECONDS), key, i);
+                sendCommonRequests(i % 5 == 0 ? kv : kv.withDeadlineAfter(20, TimeUnit.SECONDS), key, i);
                 if (i % 25 == 0) {
                     sendRareRequests(kv, key);
                 }
@@ -107,7 +113,7 @@ final class TrainingLoad {
         return succeeded;
     }
 
-    private static void usual(KVGrpc.KVBlockingStub kv, ByteString key, int round) {
+    private static void sendCommonRequests(KVGrpc.KVBlockingStub kv, ByteString key, int round) {
         PutRequest.Builder put = PutRequest.newBuilder().setKey(key).setValue(round % 3 == 0 ? LARGE : SMALL);
         RangeRequest.Builder get = RangeRequest.newBuilder().setKey(key);
         long revision = kv.put(put.build()).getHeader().getRevision();

@@ -1,5 +1,9 @@
 package io.metastore.server.cli;
 
+import io.metastore.server.cli.TrainingLoad.Mix;
+import java.util.concurrent.TimeUnit;
+import java.lang.management.ManagementFactory;
+import java.lang.management.CompilationMXBean;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.data.StartException;
@@ -30,11 +34,15 @@ final class TrainingRun {
     /** The subcommand name. */
     static final String NAME = "train";
 
-    private static final int SINGLE_MEMBER_ROUNDS = 600;
-    private static final int ROUNDS_PER_MEMBER = 500;
-    private static final int ROUNDS_AFTER_RESTART = 20;
+    private static final int ROUNDS_PER_PASS = 500;
+    private static final int FEW_ROUNDS = 20;
 
-    /** Tests that need only the classes shorten the run. */
+    /** After these passes, code that runs once in a round has reached the optimizing compiler. */
+    private static final int MIN_PASSES = 6;
+
+    private static final int MAX_PASSES = 12;
+
+    /** Shortens the run where only the classes are needed. */
     private static final int MAX_ROUNDS = Integer.getInteger("metastore.training.rounds", Integer.MAX_VALUE);
 
     private final Path directory;
@@ -73,27 +81,53 @@ final class TrainingRun {
     private void train() throws IOException, ExecutionException, InterruptedException {
         var unused = clientResponse(); // the certificates exist
         List<Callable<MetaStoreServer>> cluster = cluster();
-        load(cluster, ROUNDS_PER_MEMBER);
-        load(cluster, ROUNDS_AFTER_RESTART);
-        load(List.of(this::startSingleMember), SINGLE_MEMBER_ROUNDS);
+        withMembers(cluster, urls -> {
+            repeatUntilCompiled(urls);
+            load(Mix.ALL, FEW_ROUNDS, urls);
+        });
+        withMembers(cluster, urls -> load(Mix.ALL, FEW_ROUNDS, urls));
+        withMembers(List.of(this::startSingleMember), urls -> load(Mix.ALL_AND_BULK, ROUNDS_PER_PASS, urls));
+        CompilerWarmUp.rehearse();
     }
 
-    private void load(List<Callable<MetaStoreServer>> starts, int rounds)
+    /** The cache lists only completed compilations, and HotSpot drops a queued one when its method is no longer called. */
+    private void repeatUntilCompiled(String urls) throws IOException, InterruptedException {
+        CompilationMXBean compilers = ManagementFactory.getCompilationMXBean();
+        for (int pass = 1; pass <= MAX_PASSES; pass++) {
+            long start = System.nanoTime();
+            long compiled = compilers == null ? 0 : compilers.getTotalCompilationTime();
+            load(Mix.COMMON, ROUNDS_PER_PASS, urls);
+            long busy = compilers == null ? 0 : compilers.getTotalCompilationTime() - compiled;
+            boolean caughtUp = 2 * busy < TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+            if (pass * ROUNDS_PER_PASS >= MAX_ROUNDS || (pass >= MIN_PASSES && caughtUp)) {
+                return;
+            }
+        }
+    }
+
+    private interface Work {
+        void run(String clientUrls) throws IOException, InterruptedException;
+    }
+
+    private static void withMembers(List<Callable<MetaStoreServer>> starts, Work work)
             throws IOException, ExecutionException, InterruptedException {
         List<MetaStoreServer> members = new ArrayList<>();
         try {
             start(starts, members);
-            String urls = members.stream()
+            work.run(members.stream()
                     .map(member -> member.clientUrls().get(0).toString())
-                    .collect(Collectors.joining(" "));
-            client.outputWriter(StandardCharsets.US_ASCII)
-                    .append(Math.min(rounds, MAX_ROUNDS) + " " + urls + "\n")
-                    .flush();
-            if (clientResponse() == 0) {
-                throw new IOException("no request succeeded");
-            }
+                    .collect(Collectors.joining(" ")));
         } finally {
             members.forEach(MetaStoreServer::close);
+        }
+    }
+
+    private void load(Mix mix, int rounds, String urls) throws IOException, InterruptedException {
+        client.outputWriter(StandardCharsets.US_ASCII)
+                .append(mix + " " + Math.min(rounds, MAX_ROUNDS) + " " + urls + "\n")
+                .flush();
+        if (clientResponse() == 0) {
+            throw new IOException("no request succeeded");
         }
     }
 

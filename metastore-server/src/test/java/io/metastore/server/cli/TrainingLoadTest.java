@@ -64,7 +64,7 @@ class TrainingLoadTest {
         ManagedChannel channel =
                 InProcessChannelBuilder.forName("training-load-test").build();
         try {
-            return new TrainingLoad(channel, 100).run();
+            return new TrainingLoad(channel, 100).run(TrainingLoad.Mix.ALL);
         } finally {
             channel.shutdownNow();
             server.shutdownNow().awaitTermination();

@@ -1,0 +1,43 @@
+# shellcheck shell=sh disable=SC2154  # the launcher sets the variables
+# The training run, which writes the start-up cache. bin/metastore sources this file with the JVM's arguments in "$@".
+
+if ! mkdir -p "$cache_dir" || [ ! -w "$cache_dir" ]; then fail "cannot write to $cache_dir; set CACHE_DIRECTORY"; fi
+partial=$cache_dir/training-$$
+trap 'rm -f "$partial" "$partial".*' EXIT
+trap 'exit 1' HUP INT TERM
+
+# A member repeats every compilation of the run, with its profile.
+compiler_commands() {
+  cat "$home/libexec/compiler-commands"
+  # These methods are mostly tiny. They need no compilation of their own if their callers come first, and inline them.
+  printf 'CompileThresholdScaling,*::%s,3.0\n' 'get*' 'set*' 'is*' 'has*' 'check*' 'access$*' size '<init>'
+  # This code is hot only without a cache, when it loads classes and links lambdas, or only in the training run.
+  printf 'exclude,%s*::*\n' jdk.internal.classfile. java.lang.classfile. jdk.internal.constant. java.lang.constant. \
+    jdk.internal.jimage. jdk.internal.loader. java.util.jar. java.util.zip.Zip java.util.zip.Inflater java.net.URL \
+    sun.net.www. sun.invoke. java.lang.invoke.Inner java.lang.invoke.InvokerBytecode java.lang.invoke.MethodHandles \
+    java.lang.invoke.MemberName java.lang.invoke.MethodType java.lang.invoke.MethodHandleNatives \
+    com.google.protobuf.Descriptor org.bouncycastle.
+  # These loops run once per chunk of a large deletion: too seldom for the thresholds, but every write waits for them.
+  printf 'CompileThresholdScaling,io.metastore.storage.%s,0.001\n' 'mvcc.WriteTxn::deleteKeys' 'mvcc.WriteTxn::newestOf' \
+    'mvcc.internal.txn.Staging::*' 'lease.LeaseKeys::*' 'mvcc.internal.cache.*::invalidate' \
+    'mvcc.internal.index.KeyIndex::apply'
+}
+
+if [ "$major" -ge 25 ]; then
+  compiler_commands > "$partial.commands"
+  # The thresholds keep start-up code out of the cache, and admit code that runs once per request.
+  "$java" -XX:+UnlockDiagnosticVMOptions "-XX:CompileCommandFile=$partial.commands" \
+    "-XX:CompilerDirectivesFile=$home/libexec/blocking-c1.json" -XX:Tier0InvokeNotifyFreqLog=10 \
+    -XX:Tier3InvocationThreshold=1000 -XX:Tier3CompileThreshold=20000 -XX:Tier4InvocationThreshold=2000 \
+    -XX:Tier3DelayOn=1000000 "-XX:AOTCacheOutput=$partial" "$@" || exit
+else
+  # A CDS archive holds only classes.
+  "$java" -XX:TieredStopAtLevel=1 -Dmetastore.training.rounds=100 "-XX:ArchiveClassesAtExit=$partial" "$@" || exit
+fi
+
+# Concurrent starts see a complete cache or none, also after a power failure.
+sync "$partial" && mv -f "$partial" "$cache" || exit
+for stale in "$cache_dir/trained-$version" "$cache_dir/trained-$version"-*; do
+  if [ "$stale" != "$cache" ]; then rm -f "$stale"; fi
+done
+printf 'wrote the start-up cache %s\n' "$cache"

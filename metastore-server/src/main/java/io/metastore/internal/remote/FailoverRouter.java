@@ -1,7 +1,7 @@
 package io.metastore.internal.remote;
 
-import com.google.common.collect.Comparators;
 import io.grpc.ManagedChannel;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.internal.remote.Health.State;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -252,7 +252,7 @@ public final class FailoverRouter implements Router, AutoCloseable {
         List<Endpoint> order = new ArrayList<>(configured);
         Collections.rotate(order, -first);
         order.addAll(discovered);
-        stagger(order, endpoint -> started.visit(endpoint, PAUSE));
+        stagger(order, endpoint -> started.visit(endpoint, new Backoff(PAUSE, PROBE_INTERVAL)));
     }
 
     /** Gives each target a head start on the next, so that a healthy first one is the only one that is dialed. */
@@ -318,7 +318,7 @@ public final class FailoverRouter implements Router, AutoCloseable {
     private final class Search {
         private final Set<Address> dialing = new HashSet<>();
 
-        void visit(Endpoint endpoint, Duration backoff) {
+        void visit(Endpoint endpoint, Backoff backoff) {
             if (!equals(search)) {
                 return;
             }
@@ -339,10 +339,7 @@ public final class FailoverRouter implements Router, AutoCloseable {
                                     problems.unresolved(endpoint, CallException.from(failure));
                                     publishConnectivity();
                                 }
-                                schedule(
-                                        backoff,
-                                        () -> visit(
-                                                endpoint, Comparators.min(backoff.multipliedBy(2), PROBE_INTERVAL)));
+                                schedule(backoff.next(), () -> visit(endpoint, backoff));
                             },
                             FailoverRouter.this::execute);
         }

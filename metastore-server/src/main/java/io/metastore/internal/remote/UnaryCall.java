@@ -13,6 +13,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.StatusRequest;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.internal.remote.CallException.Stage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** One request and its attempts, of which at most one is in flight. */
 final class UnaryCall<Q, R> {
     private static final int MAX_IMMEDIATE_RETRIES = 2;
-    private static final long MAX_PAUSE_MILLIS = 200;
+    private static final Duration MIN_PAUSE = Duration.ofMillis(10);
+    private static final Duration MAX_PAUSE = Duration.ofMillis(200);
     /** An estimate of the heap that a call takes besides its request. */
     private static final int CALL_BYTES = 512;
     /** Bounds the wait for a lost response on a connection that stays busy. */
@@ -35,7 +37,7 @@ final class UnaryCall<Q, R> {
 
     // Owned by the current attempt.
     private int immediateRetries;
-    private long pauseMillis = 5;
+    private final Backoff backoff = new Backoff(MIN_PAUSE, MAX_PAUSE);
 
     // The lock orders the timeout and the next attempt: a request that is reported as not sent must never be sent.
     @GuardedBy("this")
@@ -192,8 +194,7 @@ final class UnaryCall<Q, R> {
         if (now) {
             attempt();
         } else {
-            pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
-            invoker.timer().retry(Duration.ofMillis(pauseMillis), this);
+            invoker.timer().retry(backoff.next(), this);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.server.cluster;
 
+import io.metastore.internal.concurrent.Backoff;
 import java.time.Duration;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -31,7 +32,7 @@ public final class InboundPartitionDetector {
     private final LongPredicate isOneWay;
     private final LongSupplier nanoTime;
     private final BooleanSupplier transferLeadership;
-    private long timeoutNanos = INITIAL_TIMEOUT.toNanos();
+    private final Backoff timeout = new Backoff(INITIAL_TIMEOUT, MAX_TIMEOUT);
     private boolean partitionSuspected;
     private long sinceNanos;
 
@@ -61,17 +62,17 @@ public final class InboundPartitionDetector {
         if (silent <= voters.size() / 2) {
             partitionSuspected = false;
             if (!voters.isEmpty()) {
-                timeoutNanos = INITIAL_TIMEOUT.toNanos();
+                timeout.reset();
             }
         } else if (!partitionSuspected) {
             // Measure from this tick, not the previous one: the process may have been paused.
             partitionSuspected = true;
             sinceNanos = now;
-        } else if (now - sinceNanos >= timeoutNanos && transferLeadership.getAsBoolean()) {
+        } else if (now - sinceNanos >= timeout.peek().toNanos() && transferLeadership.getAsBoolean()) {
             LOG.warn("other members cannot call this leader; transferring leadership members={}", silent);
             // Back off: if the followers cannot connect to any peer, leadership returns here, and each transfer stalls
             // writes.
-            timeoutNanos = Math.min(2 * timeoutNanos, MAX_TIMEOUT.toNanos());
+            timeout.next();
             sinceNanos = now;
         }
     }

@@ -1,10 +1,12 @@
 package io.metastore.server.cluster;
 
 import io.metastore.api.EtcdError;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.raft.RaftException;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.peer.PeerNetwork;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -62,8 +64,8 @@ public final class LeadershipTransfer {
         private final long member;
         private final BooleanSupplier abandoned;
         private final CompletableFuture<Void> moved = new CompletableFuture<>();
+        private final Backoff backoff = new Backoff(electionTimeout.multipliedBy(2), ChronoUnit.FOREVER.getDuration());
         private long tryAtNanos = System.nanoTime();
-        private long pauseNanos = electionTimeout.toNanos();
 
         Move(long member, BooleanSupplier abandoned) {
             this.member = member;
@@ -85,8 +87,7 @@ public final class LeadershipTransfer {
                 // However long an attempt lasts, clients are served before the next one.
                 tryAtNanos = now + Math.max(tryAtNanos - now, electionTimeout.toNanos());
             } else if (now - tryAtNanos >= 0 && begin(member)) {
-                pauseNanos *= 2;
-                tryAtNanos = now + pauseNanos;
+                tryAtNanos = now + backoff.next().toNanos();
             }
             var unused = timer.schedule(this, POLL_MILLIS, TimeUnit.MILLISECONDS);
         }

@@ -1,5 +1,6 @@
 package io.metastore.server.compaction;
 
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.storage.engine.EngineClosedException;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,7 +55,7 @@ public final class SpaceReclaimer {
 
     // Guarded by running.
     private long notBeforeNanos;
-    private long backoffNanos;
+    private final Backoff backoff = new Backoff(INTERVAL, MAX_BACKOFF, pause -> pause.multipliedBy(2).plus(INTERVAL));
 
     public SpaceReclaimer(Store store, Executor executor, LongSupplier nanoTime) {
         this.store = store;
@@ -82,8 +83,12 @@ public final class SpaceReclaimer {
         if (start - notBeforeNanos < 0 || store.isBusy()) {
             return;
         }
-        // A running backup or a full disk can defeat the attempt.
-        backoffNanos = reclaimIfNeeded() ? 0 : Math.min(2 * backoffNanos + INTERVAL.toNanos(), MAX_BACKOFF.toNanos());
+        long backoffNanos = 0;
+        if (reclaimIfNeeded()) {
+            backoff.reset();
+        } else {
+            backoffNanos = backoff.next().toNanos(); // a running backup or a full disk can defeat the attempt
+        }
         long end = nanoTime.getAsLong();
         notBeforeNanos = end + Math.max(backoffNanos, PAUSE_FACTOR * (end - start));
     }

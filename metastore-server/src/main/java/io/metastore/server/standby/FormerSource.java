@@ -5,6 +5,7 @@ import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.ResponseHeader;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
@@ -114,12 +115,13 @@ final class FormerSource {
         if (!state.standby().getFenced()) {
             return;
         }
-        for (Duration wait = MIN_PAUSE; ; wait = Comparators.min(wait.multipliedBy(2), MAX_PAUSE)) {
+        Backoff backoff = new Backoff(MIN_PAUSE, MAX_PAUSE);
+        while (true) {
             try (Source source = connections.get()) {
                 new Fence(state.standby().getId()).sealIfRaised(source);
                 return;
             } catch (RuntimeException failed) {
-                if (wait.equals(MIN_PAUSE)) {
+                if (backoff.isReset()) {
                     LOG.warn(
                             "cannot check the fence on the former source; remove --standby-of if it is gone error={}",
                             failed.getMessage());
@@ -128,7 +130,7 @@ final class FormerSource {
                     return;
                 }
             }
-            lifetime.sleep(wait);
+            lifetime.sleep(backoff.next());
         }
     }
 

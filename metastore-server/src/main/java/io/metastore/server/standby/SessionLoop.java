@@ -7,6 +7,7 @@ import io.metastore.api.EtcdException;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.standby.StandbyStatusResponse.State;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CallTimer;
 import io.metastore.raft.Leadership;
@@ -54,7 +55,7 @@ final class SessionLoop implements AutoCloseable {
     private Duration pause = MIN_PAUSE;
     private long needsSnapshotInTerm;
     private long addressesCopiedNanos = System.nanoTime();
-    private Duration seedPause = MIN_PAUSE;
+    private final Backoff seedBackoff = new Backoff(MIN_PAUSE.multipliedBy(4), MAX_SEED_PAUSE, last -> last.multipliedBy(4));
 
     SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalFiles files, ThreadFactory threads) {
         this.config = config;
@@ -232,7 +233,7 @@ final class SessionLoop implements AutoCloseable {
     /** Sets the pause before the next session. Each seed makes the source send its whole database. */
     private void pace(Session closed, StandbyException reason, long startNanos) {
         if (closed.hasFollowed() || !closed.seedTime().isZero()) {
-            seedPause = MIN_PAUSE;
+            seedBackoff.reset();
             needsSnapshotInTerm = 0;
             failure = null;
             // A standby that needs one snapshot after another spends at most half of its time on them.
@@ -241,8 +242,7 @@ final class SessionLoop implements AutoCloseable {
                     : MIN_PAUSE;
             pause = Comparators.max(MIN_PAUSE, Comparators.min(rest, MAX_SEED_PAUSE));
         } else if (closed.isSeeding()) {
-            seedPause = Comparators.min(seedPause.multipliedBy(4), MAX_SEED_PAUSE);
-            pause = seedPause;
+            pause = seedBackoff.next();
         }
     }
 

@@ -13,6 +13,7 @@ import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.internal.ClientRuntime;
 import io.metastore.embedded.internal.Futures;
+import io.metastore.internal.concurrent.Backoff;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -35,8 +36,8 @@ public abstract sealed class Recipe implements AutoCloseable
     private static final Set<Reason> MISCONFIGURED =
             Set.of(Reason.INVALID_REQUEST, Reason.UNAUTHENTICATED, Reason.PERMISSION_DENIED);
     private static final int PAGE_SIZE = 500;
-    private static final long MIN_PAUSE_MILLIS = 50;
-    private static final long MAX_PAUSE_MILLIS = 500;
+    private static final Duration MIN_PAUSE = Duration.ofMillis(50);
+    private static final Duration MAX_PAUSE = Duration.ofMillis(500);
     /** The pause after a configuration error. It is long because members rate-limit wrong passwords by address. */
     private static final long MISCONFIGURED_PAUSE_MILLIS = 5000;
 
@@ -152,11 +153,11 @@ public abstract sealed class Recipe implements AutoCloseable
     }
 
     private void repeat() {
-        long pauseMillis = 0;
+        Backoff backoff = new Backoff(MIN_PAUSE, MAX_PAUSE, pause -> pause.multipliedBy(2).plus(MIN_PAUSE));
         while (!isClosing()) {
             try {
                 runOnce();
-                pauseMillis = 0;
+                backoff.reset();
             } catch (CancellationException byClose) {
                 return;
             } catch (MetaStoreException failure) {
@@ -164,10 +165,10 @@ public abstract sealed class Recipe implements AutoCloseable
                 if (failure.reason() == Reason.CLOSED || (misconfigured && !ready.isDone())) {
                     throw failure;
                 }
-                if (pauseMillis == 0 || misconfigured) {
+                if (backoff.isReset() || misconfigured) {
                     LOG.warn("{} is retrying key={} error={}", getClass().getSimpleName(), key, failure.getMessage());
                 }
-                pauseMillis = Math.min(MAX_PAUSE_MILLIS, 2 * pauseMillis + MIN_PAUSE_MILLIS);
+                long pauseMillis = backoff.next().toMillis();
                 pause(misconfigured ? MISCONFIGURED_PAUSE_MILLIS : pauseMillis);
             }
         }

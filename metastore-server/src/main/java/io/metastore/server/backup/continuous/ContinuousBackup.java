@@ -1,6 +1,7 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.config.BackupConfig;
@@ -26,6 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /** A member's continuous backup. Only its two threads access the backup directory, so nothing else can hang on it. */
 public final class ContinuousBackup implements AutoCloseable {
+    static final Duration FIRST_PAUSE = Duration.ofMillis(250);
+
     private static final Logger LOG = LoggerFactory.getLogger(ContinuousBackup.class);
     private static final Duration MAX_TICK = Duration.ofSeconds(1);
     private static final Duration WARN_AGE = Duration.ofSeconds(30);
@@ -168,5 +171,9 @@ public final class ContinuousBackup implements AutoCloseable {
         do {
             Uninterruptibles.joinUninterruptibly(thread, 100, TimeUnit.MILLISECONDS);
         } while (thread.isAlive() && !activity.isIdleFor(CLOSE_IDLE) && deadlineNanos - System.nanoTime() > 0);
+    }
+
+    static Backoff newBackoff() {
+        return new Backoff(FIRST_PAUSE, Duration.ofMinutes(1));
     }
 }

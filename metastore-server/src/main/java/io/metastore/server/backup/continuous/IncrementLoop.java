@@ -1,5 +1,6 @@
 package io.metastore.server.backup.continuous;
 
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.backup.store.Activity;
 import io.metastore.storage.cluster.FeatureLevel;
 import java.io.IOException;
@@ -106,7 +107,7 @@ final class IncrementLoop implements Runnable {
 
     @Override
     public void run() {
-        Backoff backoff = new Backoff();
+        Backoff backoff = ContinuousBackup.newBackoff();
         try {
             Position start = resume();
             resuming = false;
@@ -136,7 +137,7 @@ final class IncrementLoop implements Runnable {
                 }
                 chain = null;
                 interrupted(reason);
-                var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
+                var unused = stopped.await(backoff.nextNanos(System.nanoTime()), TimeUnit.NANOSECONDS);
                 start = buffer.begin();
             }
         } catch (IOException failure) {
@@ -299,7 +300,7 @@ final class IncrementLoop implements Runnable {
 
     /** Retries until the member stops or the chain breaks. The buffer bounds the memory meanwhile. */
     private <T> T retry(String action, Attempt<T> attempt) throws IOException, InterruptedException {
-        Backoff backoff = new Backoff();
+        Backoff backoff = ContinuousBackup.newBackoff();
         while (true) {
             try {
                 return attempt.run();
@@ -310,7 +311,7 @@ final class IncrementLoop implements Runnable {
                     throw new IOException(failure);
                 }
                 LOG.warn("failed to {}, retrying dir={} error={}", action, directory.path(), failure.toString());
-                var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
+                var unused = stopped.await(backoff.nextNanos(System.nanoTime()), TimeUnit.NANOSECONDS);
             }
         }
     }

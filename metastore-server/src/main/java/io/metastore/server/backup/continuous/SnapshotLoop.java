@@ -1,6 +1,7 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.Location;
@@ -33,7 +34,7 @@ final class SnapshotLoop implements Runnable {
     private final IncrementLoop increments;
     private final InstantSource clock;
     private final CountDownLatch stopped = new CountDownLatch(1);
-    private final Backoff backoff = new Backoff();
+    private final Backoff backoff = ContinuousBackup.newBackoff();
     private final Repairs repairs = new Repairs();
     private final Activity activity = new Activity();
     private final AtomicInteger stalls = new AtomicInteger();
@@ -43,7 +44,7 @@ final class SnapshotLoop implements Runnable {
 
     /** If listings lag behind writes, every snapshot seems lost, and frequent ones would fill the store. */
     static final class Repairs {
-        private final Backoff pauses = new Backoff(Duration.ofHours(1));
+        private final Backoff pauses = new Backoff(ContinuousBackup.FIRST_PAUSE, Duration.ofHours(1));
 
         /** Returns when to take a snapshot after a loss, which is never later than without the loss. */
         long dueNanos(long now, long scheduled) {
@@ -120,7 +121,7 @@ final class SnapshotLoop implements Runnable {
                     failing = pause <= 0 && !snapshot(chain);
                     if (pause <= 0) {
                         pause = failing
-                                ? backoff.nextNanos()
+                                ? backoff.nextNanos(System.nanoTime())
                                 : config.snapshotInterval().toNanos();
                     }
                     snapshotDue = System.nanoTime() + pause;

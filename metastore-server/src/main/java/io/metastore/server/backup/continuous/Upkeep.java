@@ -5,6 +5,7 @@ import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.primitives.Longs;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.Marker;
@@ -36,7 +37,7 @@ final class Upkeep {
     private final Supplier<@Nullable OpenChain> openChain;
     private final InstantSource clock;
     private final Retention retention = new Retention(this::linkPeers);
-    private final Backoff backoff = new Backoff();
+    private final Backoff backoff = ContinuousBackup.newBackoff();
     /** Files that failed their checksum. Later runs read only names and footers, and would miss that. */
     private final Set<Location> corrupt = new HashSet<>();
 
@@ -109,7 +110,7 @@ final class Upkeep {
         } catch (IOException | RuntimeException failure) {
             LOG.warn("failed to read the backup dir={} error={}", directory.path(), failure.toString());
             checked = null;
-            pause = backoff.nextNanos();
+            pause = backoff.nextNanos(System.nanoTime());
         }
         dueNanos = System.nanoTime() + pause;
     }

@@ -2,6 +2,7 @@ package io.metastore.server.backup.s3;
 
 import com.google.common.base.Strings;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.backup.store.Activity;
 import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
@@ -16,7 +17,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +29,8 @@ import software.amazon.awssdk.services.s3.S3Client;
 /** Sends the requests to one bucket, retries them during an outage, and translates the SDK's exceptions. Thread-safe. */
 public final class S3Storage implements BackupStorage {
     private static final Logger LOG = LoggerFactory.getLogger(S3Storage.class);
-    private static final long MIN_PAUSE_MILLIS = 250;
-    private static final long MAX_PAUSE_MILLIS = 4000;
+    private static final Duration MIN_PAUSE = Duration.ofMillis(250);
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(4);
 
     private final S3Config config;
     private final Duration retryTime;
@@ -71,20 +71,21 @@ public final class S3Storage implements BackupStorage {
      */
     <T> T call(Location target, Function<S3Client, T> request) throws IOException {
         long failedNanos = 0;
-        for (long pause = MIN_PAUSE_MILLIS; ; pause = Math.min(MAX_PAUSE_MILLIS, 2 * pause)) {
+        Backoff backoff = new Backoff(MIN_PAUSE, MAX_PAUSE);
+        while (true) {
             try {
                 return callOnce(target, request);
             } catch (StoreUnavailableException failure) {
-                if (pause == MIN_PAUSE_MILLIS) {
+                if (backoff.isReset()) {
                     failedNanos = System.nanoTime(); // a slow transfer before the outage does not count
                 }
                 if (!hasResponded || !isTransient(failure) || System.nanoTime() - failedNanos >= retryTime.toNanos()) {
                     throw failure;
                 }
-                if (pause == MIN_PAUSE_MILLIS) {
+                if (backoff.isReset()) {
                     LOG.warn("S3 request failed, retrying error={}", failure.getMessage());
                 }
-                if (Uninterruptibles.awaitUninterruptibly(closed, pause, TimeUnit.MILLISECONDS)) {
+                if (Uninterruptibles.awaitUninterruptibly(closed, backoff.next())) {
                     throw failure;
                 }
             }

@@ -2,11 +2,11 @@ package io.metastore.internal.remote;
 
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
+import io.metastore.internal.concurrent.Completions;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +46,7 @@ public final class CallException extends RuntimeException {
 
     /** Converts the failure of a future. */
     public static CallException from(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof CallException known
+        return Completions.causeOf(failure) instanceof CallException known
                 ? known
                 : new CallException(Status.fromThrowable(failure), Stage.SENT);
     }

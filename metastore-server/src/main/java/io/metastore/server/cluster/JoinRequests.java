@@ -2,12 +2,13 @@ package io.metastore.server.cluster;
 
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.replication.Requester;
 import io.metastore.storage.cluster.Member;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -61,21 +62,14 @@ public final class JoinRequests {
         } else if (!busy.compareAndSet(false, true)) {
             joined = refused("the leader is adding another member");
         } else {
-            joined = CompletableFuture.completedFuture(now)
-                    .thenComposeAsync(JoinRequests::caughtUp, now.worker)
+            // The read confirms the quorum, and that the member list is current.
+            joined = CompletableFuture.completedFuture(now.replica.raft().reads()).thenComposeAsync(ReadGate::passed, now.worker)
                     .thenComposeAsync(done -> join(now, Member.fromProto(request.getJoin()), verified), now.worker)
                     .whenComplete((id, failure) -> busy.set(false));
         }
         return joined.handle((id, failure) -> failure == null
                 ? response.get().setJoinedId(id).build()
                 : response.get().setJoinRefusal(reasonOf(failure)).build());
-    }
-
-    /** Confirms the quorum, and that the member list is current. */
-    private static CompletableFuture<Void> caughtUp(Running now) {
-        CompletableFuture<Void> applied = new CompletableFuture<>();
-        now.replica.raft().reads().pass(() -> applied.complete(null), applied::completeExceptionally);
-        return applied;
     }
 
     private CompletableFuture<Long> join(Running now, Member joiner, boolean verified) {
@@ -118,7 +112,6 @@ public final class JoinRequests {
     }
 
     private static String reasonOf(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
-        return String.valueOf((cause == null ? failure : cause).getMessage());
+        return String.valueOf(Completions.causeOf(failure).getMessage());
     }
 }

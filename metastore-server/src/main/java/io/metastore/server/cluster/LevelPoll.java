@@ -2,15 +2,14 @@ package io.metastore.server.cluster;
 
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,16 +32,14 @@ record LevelPoll(Levels levels, boolean complete) {
         // Read first, so that a profile that a peer publishes after its response has a higher version.
         long version = state.appliedIndex();
         Levels levels = state.members().levels();
-        Map<Long, CompletableFuture<Optional<PeerStatus.Report>>> requests = new HashMap<>();
-        for (Member member : state.members().members()) {
-            if (member.id() != self && member.hasStarted()) {
-                requests.put(member.id(), request.apply(member.id()));
-            }
-        }
+        List<Long> peers = state.members().members().stream()
+                .filter(member -> member.id() != self && member.hasStarted())
+                .map(Member::id)
+                .toList();
         Set<Long> silent = new HashSet<>();
         List<MemberProfile> older = new ArrayList<>();
-        for (var peer : requests.entrySet()) {
-            PeerStatus.Report report = peer.getValue().get().orElse(null);
+        for (var peer : Completions.callAll(peers, request::apply).get().entrySet()) {
+            PeerStatus.Report report = peer.getValue().orElse(null);
             if (report == null) {
                 silent.add(peer.getKey());
             } else if (report.levels() != null) {

@@ -1,14 +1,18 @@
 package io.metastore.server.cluster;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.peer.MemberQuery;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.config.value.HostPort;
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.LeaderCalls;
 import io.metastore.server.replication.Proposer;
+import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Requester;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
@@ -23,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * it to be safe. Thread-safe.
  */
 public final class Membership {
-    private static final String PROMOTE = "MemberPromote";
+    private static final PeerMethod<MemberQuery, Body> PROMOTE = new PeerMethod<>("MemberPromote", Codec.of(MemberQuery.parser()), Codec.EMPTY);
     /** A learner must have this much of the leader's log (etcd: server.go, readyPercentThreshold). */
     private static final double READY = 0.9;
 
@@ -51,7 +54,7 @@ public final class Membership {
     private final RaftNode raft;
     private final PeerNetwork peers;
     private final Proposer proposer;
-    private final LeaderCalls.Method promotion;
+    private final LeaderCalls.Method<MemberQuery, Body> promotion;
     private final ReconfigChecks checks;
     private final ScheduledExecutorService timer;
     private final Settings settings;
@@ -153,11 +156,11 @@ public final class Membership {
         AtomicBoolean repeated = new AtomicBoolean();
         return promotion
                 .call(
-                        MemberQuery.newBuilder().setId(id).build().toByteArray(),
+                        MemberQuery.newBuilder().setId(id).build(),
                         settings.timeout(),
                         requester,
                         () -> repeated.set(true))
-                .thenCompose(response -> caughtUp())
+                .thenCompose(response -> ReadGate.passed(raft.reads()))
                 .exceptionallyCompose(failure -> wasLearner && repeated.get()
                         ? unlessPromoted(id, failure)
                         : CompletableFuture.failedFuture(failure));
@@ -165,17 +168,11 @@ public final class Membership {
 
     /** A repeated request is refused if its earlier attempt has committed. */
     private CompletableFuture<Void> unlessPromoted(long id, Throwable refusal) {
-        return caughtUp()
+        return ReadGate.passed(raft.reads())
                 .thenCompose(done ->
                         members.find(id).filter(member -> !member.learner()).isPresent()
                                 ? until(() -> raft.isCommittedVoter(id))
                                 : CompletableFuture.failedFuture(refusal));
-    }
-
-    private CompletableFuture<Void> caughtUp() {
-        CompletableFuture<Void> applied = new CompletableFuture<>();
-        raft.reads().pass(() -> applied.complete(null), applied::completeExceptionally);
-        return applied;
     }
 
     private CompletableFuture<Void> promoteAsLeader(long id) {
@@ -185,7 +182,7 @@ public final class Membership {
         return tryToPromote(id).whenComplete((done, failure) -> {
             if (failure == null) {
                 promotions.increment();
-            } else if (causeOf(failure) instanceof EtcdException known) {
+            } else if (Completions.causeOf(failure) instanceof EtcdException known) {
                 failedPromotions
                         .computeIfAbsent(known.error(), first -> new LongAdder())
                         .increment();
@@ -238,19 +235,11 @@ public final class Membership {
                 && !isReady(id);
     }
 
-    private CompletableFuture<byte[]> promoteFor(byte[] query) {
-        try {
-            long id = MemberQuery.parseFrom(query).getId();
-            return until(() -> !mayHaveCaughtUp(id), settings.heartbeat().multipliedBy(PROGRESS_HEARTBEATS))
-                    .thenCompose(known -> promoteAsLeader(id))
-                    .thenApply(done -> new byte[0]);
-        } catch (InvalidProtocolBufferException malformed) {
-            return CompletableFuture.failedFuture(malformed);
-        }
-    }
-
-    private static @Nullable Throwable causeOf(Throwable failure) {
-        return failure instanceof CompletionException wrapped ? wrapped.getCause() : failure;
+    private CompletableFuture<Body> promoteFor(MemberQuery query) {
+        long id = query.getId();
+        return until(() -> !mayHaveCaughtUp(id), settings.heartbeat().multipliedBy(PROGRESS_HEARTBEATS))
+                .thenCompose(known -> promoteAsLeader(id))
+                .thenApply(done -> Body.NONE);
     }
 
     private CompletableFuture<Void> committed(Requester requester, Command command) {

@@ -4,6 +4,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.LevelRecord;
 import io.metastore.server.peer.PeerException;
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Replica;
 import java.nio.ByteBuffer;
@@ -19,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Exchanges status reports between members on demand. Every member responds, so that any one can run the console. */
 public final class PeerStatus {
-    private static final String METHOD = "Status";
+    private static final PeerMethod<Body, Report> STATUS = PeerMethod.poll("Status", new Codec<>(Report::encode, Report::decode));
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /**
@@ -81,7 +84,7 @@ public final class PeerStatus {
         this.replica = replica;
         this.heap = heap;
         this.backupAgeSeconds = backupAgeSeconds;
-        replica.peers().handle(METHOD, handler(this::local, executor));
+        replica.peers().handle(STATUS.name(), handler(this::local, executor));
     }
 
     /** Reading the applied index takes jraft's node lock, which the peer event loop must not wait for. */
@@ -105,8 +108,7 @@ public final class PeerStatus {
 
     /** Like {@link #of}, for a peer. */
     public static CompletableFuture<Optional<Report>> request(PeerNetwork peers, long member, Duration timeout) {
-        return peers.call(member, METHOD, new byte[0], timeout)
-                .thenApply(body -> Optional.of(Report.decode(body)))
+        return STATUS.call(peers, member, Body.NONE, timeout).thenApply(Optional::of)
                 .exceptionally(failure -> Optional.empty());
     }
 

@@ -2,13 +2,12 @@ package io.metastore.server.cluster;
 
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,15 +41,15 @@ public final class SelfPromotion {
             if (failure == null) {
                 LOG.info("this learner was promoted to a voter");
             } else {
-                logFailure(failure instanceof CompletionException wrapped ? wrapped.getCause() : failure);
+                logFailure(Completions.causeOf(failure));
             }
             return null;
         });
     }
 
     /** Logs why the promotion failed, once. That the learner is not ready yet is normal and not logged. */
-    private void logFailure(@Nullable Throwable failure) {
-        String refusal = String.valueOf(failure == null ? null : failure.getMessage());
+    private void logFailure(Throwable failure) {
+        String refusal = String.valueOf(failure.getMessage());
         boolean notReady = failure instanceof EtcdException known && known.error() == EtcdError.LEARNER_NOT_READY;
         if (!notReady && !refusal.equals(lastRefusal)) {
             LOG.warn("this learner is not promoted yet reason={}", refusal);

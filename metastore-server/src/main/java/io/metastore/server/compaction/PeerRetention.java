@@ -1,6 +1,9 @@
 package io.metastore.server.compaction;
 
-import com.google.common.primitives.Longs;
+import io.metastore.internal.concurrent.Completions;
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.cluster.Member;
@@ -31,7 +34,7 @@ public final class PeerRetention {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerRetention.class);
     private static final int TICKS_PER_POLL = 20;
-    private static final String METHOD = "Retention";
+    private static final PeerMethod<Body, Long> LIMIT = PeerMethod.poll("Retention", Codec.LONG);
 
     private final Replica replica;
     private final Path file;
@@ -62,7 +65,7 @@ public final class PeerRetention {
 
     /** Reports this member's own limit to its peers. */
     public static void serve(PeerNetwork peers, LongSupplier limit) {
-        peers.handle(METHOD, (from, body, reply) -> reply.answered(Longs.toByteArray(limit.getAsLong())));
+        LIMIT.serve(peers, none -> CompletableFuture.completedFuture(limit.getAsLong()));
     }
 
     /** Call it every {@link #INTERVAL}. Does not block. */
@@ -76,8 +79,7 @@ public final class PeerRetention {
 
     /** Completes when every peer has responded or timed out. */
     CompletableFuture<Void> refresh() {
-        return CompletableFuture.allOf(peers().map(this::request).toArray(CompletableFuture[]::new))
-                .thenRun(this::store);
+        return Completions.callAll(peers().toList(), this::request).thenRun(this::store);
     }
 
     long limit() {
@@ -101,9 +103,8 @@ public final class PeerRetention {
     }
 
     private CompletableFuture<Void> request(Member peer) {
-        return replica.peers()
-                .call(peer.id(), METHOD, new byte[0], timeout)
-                .thenAccept(body -> limits.put(peer.id(), Longs.fromByteArray(body)))
+        return LIMIT.call(replica.peers(), peer.id(), Body.NONE, timeout)
+                .thenAccept(limit -> limits.put(peer.id(), limit))
                 .exceptionally(failure -> {
                     LOG.debug("keeping the last known retention peer={}", peer.name(), failure);
                     return null;

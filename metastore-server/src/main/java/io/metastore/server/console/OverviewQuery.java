@@ -2,6 +2,7 @@ package io.metastore.server.console;
 
 import io.metastore.api.log.MemberProfile;
 import io.metastore.api.rpc.AlarmType;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.metrics.Scrapes;
 import io.metastore.server.replication.Replica;
@@ -9,7 +10,6 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.StateMachine;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,22 +61,19 @@ final class OverviewQuery {
 
     CompletableFuture<Overview> read(Viewer viewer) {
         long committed = replica.raft().committedIndex();
-        Map<Member, CompletableFuture<Optional<PeerStatus.Report>>> reports = new LinkedHashMap<>();
-        replica.state().members().members().forEach(member -> reports.put(member, peers.of(member.id())));
-        return CompletableFuture.allOf(reports.values().toArray(CompletableFuture[]::new))
-                .thenCompose(done -> scrapes.text())
-                .thenApplyAsync(
-                        scrape -> overview(viewer, rows(reports, committed), RequestTotals.of(scrape)), executor);
+        return Completions.callAll(replica.state().members().members(), member -> peers.of(member.id()))
+                .thenCompose(reports -> scrapes.text()
+                        .thenApplyAsync(scrape -> overview(viewer, rows(reports, committed), RequestTotals.of(scrape)), executor));
     }
 
-    private List<MemberRow> rows(Map<Member, CompletableFuture<Optional<PeerStatus.Report>>> reports, long committed) {
+    private List<MemberRow> rows(Map<Member, Optional<PeerStatus.Report>> reports, long committed) {
         // If this member lags, its own commit index is stale.
         long newest = reports.values().stream()
-                .flatMap(report -> report.join().stream())
+                .flatMap(Optional::stream)
                 .mapToLong(PeerStatus.Report::appliedIndex)
                 .reduce(committed, Math::max);
         return reports.entrySet().stream()
-                .map(entry -> row(entry.getKey(), entry.getValue().join(), newest))
+                .map(entry -> row(entry.getKey(), entry.getValue(), newest))
                 .sorted(Comparator.comparing(MemberRow::name))
                 .toList();
     }

@@ -4,6 +4,7 @@ import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.raft.RaftNode;
+import io.metastore.server.replication.ReadGate;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.Command;
@@ -97,7 +98,7 @@ public final class CorruptionMonitor {
     }
 
     private CompletableFuture<Void> judgeStates(KvHash before, List<PeerHash> peerHashes) {
-        return applied().thenCompose(all -> againIfUnchanged(before)).thenAccept(after -> {
+        return ReadGate.passed(raft.reads()).thenCompose(all -> againIfUnchanged(before)).thenAccept(after -> {
             Verdict verdict = Verdict.ofStates(self, before, after, peerHashes);
             LOG.info(
                     "finished peer corruption check revision={} complete={} accused={}",
@@ -138,13 +139,6 @@ public final class CorruptionMonitor {
             }
         }
         return compactions(stored.iterator());
-    }
-
-    /** Completes when this member has applied all entries committed so far. */
-    private CompletableFuture<Void> applied() {
-        CompletableFuture<Void> applied = new CompletableFuture<>();
-        raft.reads().pass(() -> applied.complete(null), applied::completeExceptionally);
-        return applied;
     }
 
     /** Compares the newest compaction first: if its hash matches on all members, the earlier ones match too. */

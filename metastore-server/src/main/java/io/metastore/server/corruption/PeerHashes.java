@@ -5,19 +5,18 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.peer.HashAnswer;
 import io.metastore.api.peer.HashQuery;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.peer.PeerException;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -100,21 +99,16 @@ public final class PeerHashes {
 
     private static CompletableFuture<List<PeerHash>> ofAll(
             Collection<Long> members, LongFunction<CompletableFuture<byte[]>> request) {
-        List<CompletableFuture<PeerHash>> responses = new ArrayList<>();
-        for (long member : members) {
-            responses.add(request.apply(member)
-                    .thenApply(body -> read(member, body))
-                    .exceptionally(failure -> silent(member, failure)));
-        }
-        return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
-                .thenApply(
-                        all -> responses.stream().map(CompletableFuture::join).toList());
+        return Completions.callAll(members, member -> request.apply(member)
+                        .thenApply(body -> read(member, body))
+                        .exceptionally(failure -> silent(member, failure)))
+                .thenApply(hashes -> List.copyOf(hashes.values()));
     }
 
     private CompletableFuture<byte[]> poll(long member, long revision, long lagDeadline, long deadline) {
         return call(member, STATE_HASH, revision).exceptionallyCompose(failure -> {
             long now = System.nanoTime();
-            boolean repeats = causeOf(failure) instanceof PeerException known
+            boolean repeats = Completions.causeOf(failure) instanceof PeerException known
                     && ((STILL_HASHING.equals(known.getMessage()) && deadline - now > 0)
                             || (known.etcdError() == EtcdError.FUTURE_REVISION && lagDeadline - now > 0));
             if (!repeats) {
@@ -131,7 +125,7 @@ public final class PeerHashes {
         byte[] query = HashQuery.newBuilder().setRevision(revision).build().toByteArray();
         long start = System.nanoTime();
         return peers.call(member, method, query, timeout).exceptionallyCompose(failure -> {
-            boolean rejected = causeOf(failure) instanceof PeerException known
+            boolean rejected = Completions.causeOf(failure) instanceof PeerException known
                     && known.kind() == PeerException.Kind.UNKNOWN
                     && System.nanoTime() - start < timeout.toNanos() / 2;
             // That release stores no compaction hash of a large store, and would read all of it for each request.
@@ -160,16 +154,11 @@ public final class PeerHashes {
     }
 
     private static PeerHash silent(long member, Throwable failure) {
-        Throwable cause = causeOf(failure);
+        Throwable cause = Completions.causeOf(failure);
         return new PeerHash.Silent(
                 member,
                 cause instanceof PeerException known ? known.etcdError() : null,
                 String.valueOf(cause.getMessage()));
-    }
-
-    private static Throwable causeOf(Throwable failure) {
-        Throwable cause = failure.getCause();
-        return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
     private static void parse(byte[] body, PeerTransport.Reply reply, LongConsumer handler) {
@@ -232,7 +221,7 @@ public final class PeerHashes {
 
     private void respond(@Nullable KvHash hash, @Nullable Throwable failure, PeerTransport.Reply reply) {
         if (hash == null) {
-            reply.failed(errorOf(causeOf(Objects.requireNonNull(failure))));
+            reply.failed(errorOf(Completions.causeOf(Objects.requireNonNull(failure))));
             return;
         }
         reply.answered(HashAnswer.newBuilder()

@@ -2,6 +2,7 @@ package io.metastore.server.lease;
 
 import io.metastore.raft.Leadership;
 import io.metastore.raft.RaftNode;
+import io.metastore.server.replication.ReadGate;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -52,9 +53,7 @@ public final class RaftLeader implements Leader {
 
     @Override
     public CompletableFuture<Void> confirm() {
-        CompletableFuture<Void> confirmed = new CompletableFuture<>();
-        raft.reads().pass(() -> confirmed.complete(null), confirmed::completeExceptionally);
-        return confirmed;
+        return ReadGate.passed(raft.reads());
     }
 
     @Override

@@ -1,20 +1,22 @@
 package io.metastore.server.replication;
 
 import io.metastore.raft.RaftNode;
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.scheduler.WritePacer;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Reports the backlog of the local engine and of the other voters to the {@link WritePacer}. */
 public final class Backlogs implements WritePacer.Cluster {
-    /** The request is empty. The response is the member's apply backlog in nanoseconds, as eight big-endian bytes. */
-    private static final String APPLY_LAG = "ApplyLag";
+    /** Responds with the member's apply backlog in nanoseconds. */
+    private static final PeerMethod<Body, Long> APPLY_LAG = PeerMethod.poll("ApplyLag", Codec.LONG);
 
     private final long self;
     private final KvEngine engine;
@@ -35,11 +37,7 @@ public final class Backlogs implements WritePacer.Cluster {
 
     /** Starts responding to the polls of peers. */
     public static void serve(RaftNode raft, PeerNetwork peers) {
-        peers.handle(
-                APPLY_LAG,
-                (from, body, reply) -> reply.answered(ByteBuffer.allocate(Long.BYTES)
-                        .putLong(raft.applyBacklog().toNanos())
-                        .array()));
+        APPLY_LAG.serve(peers, none -> CompletableFuture.completedFuture(raft.applyBacklog().toNanos()));
     }
 
     @Override
@@ -67,8 +65,6 @@ public final class Backlogs implements WritePacer.Cluster {
 
     @Override
     public CompletableFuture<Duration> lagOf(long member) {
-        return peers.call(member, APPLY_LAG, new byte[0], timeout)
-                .thenApply(
-                        response -> Duration.ofNanos(ByteBuffer.wrap(response).getLong()));
+        return APPLY_LAG.call(peers, member, Body.NONE, timeout).thenApply(Duration::ofNanos);
     }
 }

@@ -2,15 +2,16 @@ package io.metastore.server.replication;
 
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.peer.PeerException;
+import io.metastore.server.peer.PeerMethod;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.storage.internal.Refusal;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
@@ -45,9 +46,9 @@ public final class LeaderCalls {
      * @param handler must not block. If this member cannot act as the leader, it fails with {@code NO_LEADER}, {@code
      *     LEADER_CHANGED} or {@code NOT_PRIMARY_LESSOR}, and the request is repeated. Other etcd errors reach the caller.
      */
-    public Method register(String name, Function<byte[], CompletableFuture<byte[]>> handler) {
-        Method method = new Method(name, handler);
-        peers.handle(name, (from, request, reply) -> method.serve(request, reply));
+    public <Q, R> Method<Q, R> register(PeerMethod<Q, R> type, Function<Q, CompletableFuture<R>> handler) {
+        Method<Q, R> method = new Method<>(type, handler);
+        peers.handle(type.name(), (from, request, reply) -> method.serve(request, reply));
         return method;
     }
 
@@ -68,40 +69,39 @@ public final class LeaderCalls {
     }
 
     /** One kind of request. */
-    public final class Method {
-        private final String name;
-        private final Function<byte[], CompletableFuture<byte[]>> handler;
+    public final class Method<Q, R> {
+        private final PeerMethod<Q, R> type;
+        private final Function<Q, CompletableFuture<R>> handler;
 
-        private Method(String name, Function<byte[], CompletableFuture<byte[]>> handler) {
-            this.name = name;
+        private Method(PeerMethod<Q, R> type, Function<Q, CompletableFuture<R>> handler) {
+            this.type = type;
             this.handler = handler;
         }
 
         /** The timeout does not interrupt this member's own handler, which bounds its waits itself. */
-        public CompletableFuture<byte[]> call(byte[] request, Duration timeout) {
+        public CompletableFuture<R> call(Q request, Duration timeout) {
             return call(request, timeout, Requester.MEMBER, () -> {});
         }
 
         /** Makes no attempt after the requester has left, and runs {@code onRepeat} before each attempt but the first. */
-        public CompletableFuture<byte[]> call(
-                byte[] request, Duration timeout, Requester requester, Runnable onRepeat) {
+        public CompletableFuture<R> call(Q request, Duration timeout, Requester requester, Runnable onRepeat) {
             if (pending.size() >= MAX_PENDING) {
                 return CompletableFuture.failedFuture(
                         Refusal.LEADER_CALLS.refuse().exception());
             }
             long nanos = System.nanoTime();
-            Call call = new Call(this, request, nanos + timeout.toNanos(), requester, onRepeat);
+            Call call = new Call(this, type.request().encoder().apply(request), nanos + timeout.toNanos(), requester, onRepeat);
             call.advance(leadership.get(), nanos);
             if (!call.response.isDone()) {
                 pending.add(call);
                 var unused = call.response.whenComplete((response, failure) -> pending.remove(call));
                 retries.arm();
             }
-            return call.response;
+            return call.response.thenApply(type.response().decoder());
         }
 
         private CompletableFuture<byte[]> handle(byte[] request) {
-            return CompletableFuture.completedFuture(request).thenCompose(handler);
+            return type.handle(request, handler);
         }
 
         private void serve(byte[] request, PeerTransport.Reply reply) {
@@ -135,14 +135,14 @@ public final class LeaderCalls {
     private final class Call {
         final CompletableFuture<byte[]> response = new CompletableFuture<>();
 
-        private final Method method;
+        private final Method<?, ?> method;
         private final byte[] request;
         private final long deadlineNanos;
         private final Requester requester;
         private final Runnable onRepeat;
         private volatile @Nullable Attempt latest;
 
-        Call(Method method, byte[] request, long deadlineNanos, Requester requester, Runnable onRepeat) {
+        Call(Method<?, ?> method, byte[] request, long deadlineNanos, Requester requester, Runnable onRepeat) {
             this.requester = requester;
             this.onRepeat = onRepeat;
             this.method = method;
@@ -173,7 +173,7 @@ public final class LeaderCalls {
             latest = attempt;
             CompletableFuture<byte[]> result = attempt.target.self()
                     ? method.handle(request)
-                    : peers.call(attempt.target.leaderMemberId(), method.name, request, timeout);
+                    : peers.call(attempt.target.leaderMemberId(), method.type.name(), request, timeout);
             var unused = result.whenComplete((body, failure) -> {
                 if (failure == null) {
                     response.complete(body);
@@ -197,7 +197,7 @@ public final class LeaderCalls {
     }
 
     private static @Nullable EtcdError errorOf(@Nullable Throwable failure) {
-        Throwable cause = failure instanceof CompletionException wrapped ? wrapped.getCause() : failure;
+        Throwable cause = failure == null ? null : Completions.causeOf(failure);
         if (cause instanceof EtcdException known) {
             return known.error();
         }

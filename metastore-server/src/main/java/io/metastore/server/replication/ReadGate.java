@@ -71,4 +71,11 @@ public final class ReadGate {
             }
         });
     }
+
+    /** Completes when {@link ReadBarrier#pass} lets a read through. It ignores any upstream cluster. */
+    public static CompletableFuture<Void> passed(ReadBarrier barrier) {
+        CompletableFuture<Void> applied = new CompletableFuture<>();
+        barrier.pass(() -> applied.complete(null), applied::completeExceptionally);
+        return applied;
+    }
 }

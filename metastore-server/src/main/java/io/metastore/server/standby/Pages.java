@@ -15,6 +15,7 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.internal.remote.CallException;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
@@ -135,6 +136,6 @@ final class Pages {
     }
 
     static List<KeyValue> decode(ResponseBody body) {
-        return LeaderCall.parse(RangeResponse.parser(), body.toByteArray()).getKvsList();
+        return Codec.of(RangeResponse.parser()).decoder().apply(body.toByteArray()).getKvsList();
     }
 }

@@ -2,6 +2,10 @@ package io.metastore.server.standby;
 
 import io.metastore.api.standby.PreviousState;
 import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.internal.concurrent.Completions;
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.cluster.Member;
 import java.time.Duration;
@@ -15,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /** Collects the {@link PreviousStates} of all members, since any of them may have led during a seed. Thread-safe. */
 final class PreviousStateQuery {
     private static final Logger LOG = LoggerFactory.getLogger(PreviousStateQuery.class);
-    private static final String METHOD = "StandbyPreviousStates";
+    private static final PeerMethod<Body, StandbyStatusResponse> LIST = PeerMethod.poll("StandbyPreviousStates", Codec.of(StandbyStatusResponse.parser()));
 
     private final Replica replica;
     private final PreviousStates local;
@@ -27,15 +31,13 @@ final class PreviousStateQuery {
         this.local = local;
         this.disk = disk;
         this.timeout = timeout;
-        LeaderCall.register(replica, METHOD, request -> listLocal());
+        LIST.serve(replica.peers(), none -> listLocal());
     }
 
     /** Omits the members that are unreachable, or too old to know the request. */
     CompletableFuture<List<PreviousState>> all() {
-        List<CompletableFuture<List<PreviousState>>> lists =
-                replica.state().members().members().stream().map(this::of).toList();
-        return CompletableFuture.allOf(lists.toArray(CompletableFuture[]::new)).thenApply(done -> lists.stream()
-                .flatMap(list -> list.join().stream())
+        return Completions.callAll(replica.state().members().members(), this::of).thenApply(lists -> lists.values().stream()
+.flatMap(List::stream)
                 .sorted(Comparator.comparingLong(PreviousState::getRevision))
                 .toList());
     }
@@ -43,21 +45,19 @@ final class PreviousStateQuery {
     private CompletableFuture<List<PreviousState>> of(Member member) {
         return CompletableFuture.completedFuture(member.id())
                 .thenCompose(id ->
-                        id == replica.memberId() ? listLocal() : replica.peers().call(id, METHOD, new byte[0], timeout))
-                .thenApply(body ->
-                        LeaderCall.parse(StandbyStatusResponse.parser(), body).getPreviousStatesList())
+                        id == replica.memberId() ? listLocal() : LIST.call(replica.peers(), id, Body.NONE, timeout))
+.thenApply(StandbyStatusResponse::getPreviousStatesList)
                 .exceptionally(failure -> {
                     LOG.debug("cannot list previous states member={}", member.name(), failure);
                     return List.of();
                 });
     }
 
-    private CompletableFuture<byte[]> listLocal() {
+    private CompletableFuture<StandbyStatusResponse> listLocal() {
         return CompletableFuture.supplyAsync(
                 () -> StandbyStatusResponse.newBuilder()
                         .addAllPreviousStates(local.list())
-                        .build()
-                        .toByteArray(),
+                        .build(),
                 disk);
     }
 }

@@ -12,11 +12,14 @@ import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CallTimer;
 import io.metastore.raft.Leadership;
 import io.metastore.server.config.StandbyConfig;
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
@@ -43,7 +46,7 @@ final class SessionLoop implements AutoCloseable {
     private final LocalFiles files;
     private final ThreadFactory threads;
     private final CallTimer timer;
-    private final LeaderCall addresses;
+    private final LeaderCall<Body, List<String>> addresses;
     private final FormerSource formerSource;
     private final Thread thread;
     private final Scope lifetime = new Scope(() -> {});
@@ -67,9 +70,7 @@ final class SessionLoop implements AutoCloseable {
         timer = new CallTimer(threads);
         addresses = LeaderCall.register(
                 replica,
-                "StandbyAddresses",
-                request -> CompletableFuture.completedFuture(
-                        String.join("\n", files.addresses().confirmed()).getBytes(StandardCharsets.UTF_8)));
+                PeerMethod.poll("StandbyAddresses", Codec.LINES), none -> CompletableFuture.completedFuture(files.addresses().confirmed()));
         formerSource = new FormerSource(
                 replica, () -> connect(lifetime), new SourceProbe(config, threads), files.addresses(), lifetime);
         thread = threads.newThread(this::run);
@@ -167,10 +168,9 @@ final class SessionLoop implements AutoCloseable {
         }
         addressesCopiedNanos = System.nanoTime();
         try {
-            String urls =
-                    new String(lifetime.await(addresses.call(new byte[0], ADDRESS_INTERVAL)), StandardCharsets.UTF_8);
+            List<String> urls = lifetime.await(addresses.call(Body.NONE, ADDRESS_INTERVAL));
             if (!urls.isEmpty()) {
-                files.addresses().store(urls.lines().toList());
+                files.addresses().store(urls);
             }
         } catch (StatusRuntimeException | EtcdException unavailableOrOld) {
             LOG.debug("the leader did not report the source's addresses", unavailableOrOld);

@@ -1,10 +1,12 @@
 package io.metastore.server.standby;
 
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -23,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /** Probes the source from every member, because a firewall may reject only the leader's connections. Thread-safe. */
 final class SourceSearch {
     private static final Logger LOG = LoggerFactory.getLogger(SourceSearch.class);
-    private static final String METHOD = "StandbySourceSearch";
+    private static final PeerMethod<Body, List<String>> PROBE = PeerMethod.poll("StandbySourceSearch", Codec.LINES);
 
     private final Replica replica;
     private final SourceAddresses addresses;
@@ -34,7 +36,7 @@ final class SourceSearch {
         this.replica = replica;
         this.addresses = addresses;
         this.timeout = requestTimeout.plus(PortProbe.TIMEOUT);
-        LeaderCall.register(replica, METHOD, request -> CompletableFuture.supplyAsync(this::probeForLeader, probes));
+        PROBE.serve(replica.peers(), none -> CompletableFuture.supplyAsync(this::probeForLeader, probes));
     }
 
     /**
@@ -43,12 +45,10 @@ final class SourceSearch {
      * @param notes receives the addresses that could not be checked, and the members that could not probe
      */
     Optional<String> signOfLife(Scope scope, Consumer<String> notes) {
-        Map<Member, CompletableFuture<byte[]>> others = new LinkedHashMap<>();
+        Map<Member, CompletableFuture<List<String>>> others = new LinkedHashMap<>();
         for (Member member : replica.state().members().members()) {
             if (member.id() != replica.memberId()) {
-                others.put(
-                        member, CompletableFuture.completedFuture(member.id()).thenCompose(id -> replica.peers()
-                                .call(id, METHOD, new byte[0], timeout)));
+                others.put(member, PROBE.call(replica.peers(), member.id(), Body.NONE, timeout));
             }
         }
         Set<String> unchecked = new LinkedHashSet<>();
@@ -68,14 +68,12 @@ final class SourceSearch {
     }
 
     private static Optional<String> firstSign(
-            Map<Member, CompletableFuture<byte[]>> probes, Scope scope, Set<String> unchecked, Consumer<String> notes) {
-        for (Map.Entry<Member, CompletableFuture<byte[]>> probe : probes.entrySet()) {
+            Map<Member, CompletableFuture<List<String>>> probes, Scope scope, Set<String> unchecked, Consumer<String> notes) {
+        for (Map.Entry<Member, CompletableFuture<List<String>>> probe : probes.entrySet()) {
             Member member = probe.getKey();
             String name = member.hasStarted() ? member.name() : Long.toHexString(member.id());
             try {
-                List<String> findings = new String(scope.await(probe.getValue()), StandardCharsets.UTF_8)
-                        .lines()
-                        .toList();
+                List<String> findings = scope.await(probe.getValue());
                 Optional<String> sign = accepting(findings);
                 if (sign.isPresent()) {
                     return Optional.of("for member " + name + ", " + sign.get());
@@ -96,9 +94,9 @@ final class SourceSearch {
                 .findFirst();
     }
 
-    private byte[] probeForLeader() {
+    private List<String> probeForLeader() {
         try {
-            return String.join("\n", probe(new Scope(() -> {}))).getBytes(StandardCharsets.UTF_8);
+            return probe(new Scope(() -> {}));
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

@@ -16,6 +16,9 @@ import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.replication.LeaderCalls;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
@@ -54,9 +57,9 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     private final LocalFiles files;
     private final PreviousStateQuery previousStates;
     private final Promoter promoter;
-    private final LeaderCalls.Method reads;
-    private final LeaderCall statuses;
-    private final LeaderCall promotions;
+    private final LeaderCalls.Method<Body, Body> reads;
+    private final LeaderCall<Body, StandbyStatusResponse> statuses;
+    private final LeaderCall<PromoteRequest, PromoteResponse> promotions;
     private final long startMillis = System.currentTimeMillis();
     private volatile @Nullable SessionLoop loop;
     private volatile long electedNanos = System.nanoTime();
@@ -95,16 +98,14 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 config.standby()
                         .map(flags -> new SourceProbe(flags, threads.sessions()))
                         .orElse(null));
-        reads = replica.leader().register("StandbyRead", request -> catchUpAsLeader());
+        reads = replica.leader().register(PeerMethod.poll("StandbyRead", Codec.EMPTY), none -> catchUpAsLeader());
         replica.applier().onLeadership(now -> electedNanos = System.nanoTime());
         statuses = LeaderCall.register(
                 replica,
-                "StandbyStatus",
-                request -> CompletableFuture.completedFuture(localStatus().toByteArray()));
+                PeerMethod.poll("StandbyStatus", Codec.of(StandbyStatusResponse.parser())), none -> CompletableFuture.completedFuture(localStatus()));
         promotions = LeaderCall.register(
                 replica,
-                "StandbyPromote",
-                request -> promoteAsLeader(LeaderCall.parse(PromoteRequest.parser(), request)));
+                new PeerMethod<>("StandbyPromote", Codec.of(PromoteRequest.parser()), Codec.of(PromoteResponse.parser())), this::promoteAsLeader);
     }
 
     /** Whether this is a standby that has not finished its first copy of the source's data (see {@link Seed}). */
@@ -165,8 +166,8 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             return;
         }
         try {
-            byte[] leader = statuses.call(new byte[0], config.requestTimeout()).get();
-            if (!LeaderCall.parse(StandbyStatusResponse.parser(), leader)
+            StandbyStatusResponse leader = statuses.call(Body.NONE, config.requestTimeout()).get();
+            if (!leader
                     .getSource()
                     .isEmpty()) {
                 LOG.warn("auth stays enabled without a root user, because the leader runs with --standby-of");
@@ -224,7 +225,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
 
     @Override
     public CompletableFuture<Void> catchUp() {
-        return reads.call(new byte[0], config.requestTimeout())
+        return reads.call(Body.NONE, config.requestTimeout())
                 .orTimeout(config.requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
                 .handleAsync(
                         (reached, failure) -> {
@@ -236,12 +237,12 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                         threads.replies());
     }
 
-    private CompletableFuture<byte[]> catchUpAsLeader() {
+    private CompletableFuture<Body> catchUpAsLeader() {
         return lag.catchUp().handle((reached, failure) -> {
             if (failure != null && state.standby().getPromotedRevision() == 0) {
                 throw (isLeaderChanging() ? EtcdError.LEADER_CHANGED : EtcdError.STANDBY_BEHIND).exception();
             }
-            return new byte[0];
+            return Body.NONE;
         });
     }
 
@@ -264,8 +265,8 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         if (!isActive()) {
             return CompletableFuture.completedFuture(localStatus());
         }
-        return statuses.call(new byte[0], config.requestTimeout())
-                .thenApply(body -> LeaderCall.parse(StandbyStatusResponse.parser(), body))
+        return statuses.call(Body.NONE, config.requestTimeout())
+                
                 .exceptionally(failure -> localStatus().toBuilder()
                         .setError("this member cannot reach a leader of the standby")
                         .build());
@@ -273,15 +274,14 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
 
     CompletableFuture<PromoteResponse> promote(PromoteRequest request) {
         return promotions
-                .call(request.toByteArray(), timeoutOf(request).plus(PROMOTION_GRACE))
-                .thenApply(body -> LeaderCall.parse(PromoteResponse.parser(), body));
+                .call(request, timeoutOf(request).plus(PROMOTION_GRACE))
+                ;
     }
 
-    private CompletableFuture<byte[]> promoteAsLeader(PromoteRequest request) {
+    private CompletableFuture<PromoteResponse> promoteAsLeader(PromoteRequest request) {
         long start = System.nanoTime();
         return CompletableFuture.supplyAsync(
-                () -> promoter.promote(request, timeoutOf(request).minusNanos(System.nanoTime() - start), loop)
-                        .toByteArray(),
+                () -> promoter.promote(request, timeoutOf(request).minusNanos(System.nanoTime() - start), loop),
                 threads.promotions());
     }
 

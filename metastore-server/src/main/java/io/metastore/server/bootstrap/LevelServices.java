@@ -2,6 +2,7 @@ package io.metastore.server.bootstrap;
 
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.raft.FatalHandler;
 import io.metastore.server.cluster.ClusterPeers;
 import io.metastore.server.cluster.LevelKeeper;
@@ -28,9 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,8 +42,8 @@ final class LevelServices {
     private final StateMachine state;
     private final LevelKeeper keeper;
     private final CapacityCheck capacity;
-    private final AtomicBoolean advancing = new AtomicBoolean();
-    // Guarded by advancing.
+    
+    // A tick and the worker's job never overlap.
     private int loggedLevel;
     private String loggedFailure = "";
 
@@ -110,7 +109,7 @@ final class LevelServices {
     }
 
     void start(MemberThreads threads, FatalHandler fatal) {
-        Executor worker = threads.pool("level", 1, 1);
+        GuardedWorker worker = threads.worker("level");
         tick(worker);
         threads.repeat(LevelKeeper.INTERVAL, () -> tick(worker));
         threads.repeat(WARNING_INTERVAL, this::warnOfLowLevel);
@@ -119,8 +118,8 @@ final class LevelServices {
                         fatal.fatal("the cluster has outgrown this member", new IllegalStateException(reason))));
     }
 
-    private void tick(Executor worker) {
-        if (!advancing.compareAndSet(false, true)) {
+    private void tick(GuardedWorker worker) {
+        if (worker.isBusy()) {
             return;
         }
         if (loggedLevel != ClusterLevel.of(state)) {
@@ -130,18 +129,12 @@ final class LevelServices {
                     loggedLevel,
                     FeatureLevel.supported());
         }
-        if (keeper.isSettled()) {
-            advancing.set(false);
-            return;
-        }
-        try {
-            worker.execute(this::advance);
-        } catch (RejectedExecutionException closing) {
-            LOG.debug("the member is stopping", closing);
+        if (!keeper.isSettled()) {
+            worker.offer(this::advance);
         }
     }
 
-    private void advance() {
+    private void advance() throws InterruptedException {
         try {
             keeper.advance();
             loggedFailure = "";
@@ -150,10 +143,6 @@ final class LevelServices {
                 loggedFailure = failure.toString();
                 LOG.warn("cannot update this member's feature level yet reason={}", failure.getMessage());
             }
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-        } finally {
-            advancing.set(false);
         }
     }
 

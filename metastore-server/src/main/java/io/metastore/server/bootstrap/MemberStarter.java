@@ -1,5 +1,6 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.raft.FatalHandler;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftConfig;
@@ -77,7 +78,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -421,9 +421,9 @@ final class MemberStarter {
         WritePacer pacer = new WritePacer(backlogs, threads.timer(), config.heartbeatInterval());
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer, leader, pacer);
         startRemovalMonitor(replica, peers.exits());
-        Executor exitWorker = threads.pool("other-cluster", 1, 1);
+        GuardedWorker exitWorker = threads.worker("other-cluster");
         threads.repeat(ExitWatch.INTERVAL, () -> peers.exits().tick(replica, dialer, exitWorker));
-        Executor historyWorker = threads.pool("history", 1, 1);
+        GuardedWorker historyWorker = threads.worker("history");
         threads.repeat(HistoryKeeper.INTERVAL, () -> peers.history().tick(replica, historyWorker));
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(

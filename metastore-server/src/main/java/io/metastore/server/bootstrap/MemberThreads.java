@@ -1,5 +1,6 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.server.replication.LoopContext;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,6 +64,11 @@ final class MemberThreads implements AutoCloseable {
         pool.allowCoreThreadTimeOut(true);
         executors.add(pool);
         return pool;
+    }
+
+    /** Creates a thread for the blocking part of a task that {@link #repeat} runs. */
+    GuardedWorker worker(String role) {
+        return new GuardedWorker(pool(role, 1, 1));
     }
 
     private ScheduledExecutorService newTimer(String role) {

@@ -4,6 +4,7 @@ import static io.metastore.server.cluster.BootstrapDriver.now;
 
 import com.google.common.base.Throwables;
 import io.metastore.api.peer.MembersResponse;
+import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftSeed;
 import io.metastore.raft.shared.internal.HistoryConflict;
@@ -28,8 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,7 +48,6 @@ public final class ExitWatch {
     private final DataLossDetector dataLoss;
     private final Duration pollTimeout;
     private final CompletableFuture<String> exit = new CompletableFuture<>();
-    private final AtomicBoolean working = new AtomicBoolean();
     private final AtomicBoolean warned = new AtomicBoolean();
     private volatile long nextRecord = now();
 
@@ -137,22 +135,16 @@ public final class ExitWatch {
     }
 
     /** Called periodically. Does not block; the worker does. */
-    public void tick(Replica replica, PeerDialer dialer, Executor worker) {
+    public void tick(Replica replica, PeerDialer dialer, GuardedWorker worker) {
         boolean writable = serving != null && replica.raft().leadership().hasLeader();
         boolean compares = writable && machine.served(state.members().members(), now());
         boolean records = writable && machine.flags().automatic() && now() >= nextRecord;
-        if ((!compares && !records && replica.peers().peersWithOtherHistory().isEmpty())
-                || !working.compareAndSet(false, true)) {
-            return;
-        }
-        try {
-            worker.execute(() -> work(replica, records, compares ? dialer : null));
-        } catch (RejectedExecutionException closing) {
-            LOG.debug("the member is stopping", closing);
+        if (compares || records || !replica.peers().peersWithOtherHistory().isEmpty()) {
+            worker.offer(() -> work(replica, records, compares ? dialer : null));
         }
     }
 
-    private void work(Replica replica, boolean records, @Nullable PeerDialer dialer) {
+    private void work(Replica replica, boolean records, @Nullable PeerDialer dialer) throws InterruptedException {
         try {
             if (records) {
                 nextRecord = now() + RECORD_MILLIS;
@@ -165,10 +157,6 @@ public final class ExitWatch {
             }
         } catch (IllegalStateException stopped) {
             LOG.debug("the member is stopping", stopped);
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-        } finally {
-            working.set(false);
         }
     }
 

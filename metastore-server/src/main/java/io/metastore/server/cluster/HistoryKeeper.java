@@ -2,6 +2,7 @@ package io.metastore.server.cluster;
 
 import io.metastore.api.log.History;
 import io.metastore.api.log.LevelRecord;
+import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
@@ -21,9 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +43,6 @@ public final class HistoryKeeper {
     private final StateMachine state;
     private final long self;
     private final boolean founder;
-    private final AtomicBoolean working = new AtomicBoolean();
 
     /** The claim of this start, to which {@link #claim} returns if its log is truncated. */
     private final @Nullable HistoryClaim initial;
@@ -56,7 +54,7 @@ public final class HistoryKeeper {
     /** The content of the file. Written under this object's lock. */
     private volatile @Nullable HistoryClaim stored;
 
-    /** Guarded by {@link #working}. */
+    /** Confined to the worker's jobs. */
     private String loggedFailure = "";
 
     /**
@@ -144,19 +142,14 @@ public final class HistoryKeeper {
     }
 
     /** Called periodically. Does not block; the worker does. */
-    public void tick(Replica replica, Executor worker) {
+    public void tick(Replica replica, GuardedWorker worker) {
         boolean settled = caughtUp ? Objects.equals(stored, committedClaim()) && !lacksIdentity() : !isPending();
-        if (settled || !working.compareAndSet(false, true)) {
-            return;
-        }
-        try {
-            worker.execute(() -> work(replica));
-        } catch (RejectedExecutionException closing) {
-            LOG.debug("the member is stopping", closing);
+        if (!settled) {
+            worker.offer(() -> work(replica));
         }
     }
 
-    private void work(Replica replica) {
+    private void work(Replica replica) throws InterruptedException {
         try {
             follow(replica);
             if (caughtUp && lacksIdentity()) {
@@ -169,10 +162,6 @@ public final class HistoryKeeper {
             }
         } catch (IllegalStateException stopped) {
             LOG.debug("the member is stopping", stopped);
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-        } finally {
-            working.set(false);
         }
     }
 

@@ -1,12 +1,11 @@
 package io.metastore.server.compaction;
 
 import io.metastore.internal.concurrent.Backoff;
+import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.storage.engine.EngineClosedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,36 +48,26 @@ public final class SpaceReclaimer {
     }
 
     private final Store store;
-    private final Executor executor;
+    private final GuardedWorker worker;
     private final LongSupplier nanoTime;
-    private final AtomicBoolean running = new AtomicBoolean();
 
-    // Guarded by running.
+    // Confined to the worker's jobs.
     private long notBeforeNanos;
     private final Backoff backoff = new Backoff(INTERVAL, MAX_BACKOFF, pause -> pause.multipliedBy(2).plus(INTERVAL));
 
     public SpaceReclaimer(Store store, Executor executor, LongSupplier nanoTime) {
         this.store = store;
-        this.executor = executor;
+        this.worker = new GuardedWorker(executor);
         this.nanoTime = nanoTime;
         this.notBeforeNanos = nanoTime.getAsLong();
     }
 
     /** Call it every {@link #INTERVAL}. Does not block. */
     public void tick() {
-        if (running.compareAndSet(false, true)) {
-            try {
-                executor.execute(() -> {
-                    check();
-                    running.set(false);
-                });
-            } catch (RejectedExecutionException closing) {
-                running.set(false);
-            }
-        }
+        worker.offer(this::check);
     }
 
-    private void check() {
+    private void check() throws InterruptedException {
         long start = nanoTime.getAsLong();
         if (start - notBeforeNanos < 0 || store.isBusy()) {
             return;
@@ -94,7 +83,7 @@ public final class SpaceReclaimer {
     }
 
     /** Returns whether the files are within the bound, or have shrunk considerably. */
-    private boolean reclaimIfNeeded() {
+    private boolean reclaimIfNeeded() throws InterruptedException {
         try {
             Usage before = store.usage();
             if (!before.isExcessive()) {
@@ -108,8 +97,6 @@ public final class SpaceReclaimer {
             LOG.debug("the member is stopping", closing);
         } catch (IOException | RuntimeException e) {
             LOG.warn("cannot reclaim disk space: {}", e.toString());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
         return false;
     }

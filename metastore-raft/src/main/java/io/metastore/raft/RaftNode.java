@@ -314,14 +314,8 @@ public final class RaftNode implements AutoCloseable {
                 config,
                 new JraftServices(logStorage, vote, snapshotFiles),
                 applyLoop,
-                progress,
-                meter,
-                snapshotBackoff,
-                snapshotRefresh,
-                commitBroadcaster);
+                new MemberNodeOptions.Rpc(config.memberId(), config.transport(), progress, meter, snapshotBackoff, snapshotRefresh, commitBroadcaster, node::isAnyReplicatorBusy, leaderCheck::encode));
         options.setAppendEntriesExecutors(threads.senders());
-        options.setReplicatorBusy(node::isAnyReplicatorBusy);
-        options.setEncoder(leaderCheck::encode);
         boolean initialized;
         try {
             NodeManager.getInstance().addAddress(self.getEndpoint());

@@ -3,6 +3,7 @@ package io.metastore.raft;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import io.metastore.raft.internal.io.Fsync;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.snapshot.SnapshotFiles;
 import io.metastore.raft.internal.snapshot.SnapshotManifest;
@@ -52,7 +53,7 @@ public final class RaftSeed {
         state.save(Files.createDirectories(snapshot.resolve(STATE)));
         Map<String, SnapshotManifest.Content> files = new HashMap<>();
         for (Path file : SnapshotManifest.filesIn(snapshot, STATE)) {
-            Directories.force(file);
+            Fsync.force(file);
             files.put(SnapshotManifest.nameOf(snapshot, file), SnapshotManifest.Content.of(file));
         }
         new SnapshotManifest(index, term, files).write(snapshot);
@@ -61,7 +62,7 @@ public final class RaftSeed {
         voters.forEach(voter -> meta.addPeers(PeerIds.of(voter).toString()));
         SnapshotFiles.writeMeta(snapshot, meta.build());
         Directories.forceAll(snapshot);
-        Directories.force(Directories.snapshot(dir));
+        Fsync.force(Directories.snapshot(dir));
 
         try (SegmentedLog log = SegmentedLog.open(Directories.log(dir), LogOptions.DEFAULT, false)) {
             log.reset(index + 1);

@@ -9,13 +9,9 @@ import com.alipay.sofa.jraft.option.ReadOnlyOption;
 import io.metastore.raft.internal.node.JraftServices;
 import io.metastore.raft.internal.node.JraftSettings;
 import io.metastore.raft.internal.rpc.MemberNodeOptions;
-import io.metastore.raft.internal.rpc.PeerCallMeter;
-import io.metastore.raft.internal.runtime.PeerProgress;
-import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -33,12 +29,7 @@ class RaftConfigTest {
                 new StateMachineAdapter() {
                     @Override
                     public void onApply(com.alipay.sofa.jraft.Iterator entries) {}
-                },
-                new PeerProgress(),
-                new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
-                new InstallSnapshotBackoff(new ScheduledThreadPoolExecutor(1), () -> {}),
-                null,
-                null);
+                }, null);
     }
 
     @Test

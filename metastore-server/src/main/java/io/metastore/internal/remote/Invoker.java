@@ -22,7 +22,6 @@ public record Invoker(
 
     /** See the methods of the same names. */
     public enum Option {
-        WITHOUT_LEADER,
         WHILE_RECEIVING,
         URGENT,
         REPEATABLE
@@ -30,11 +29,6 @@ public record Invoker(
 
     public Invoker(Router router, CallTimer timer, @Nullable Login login, Duration timeout) {
         this(router, timer, login, timeout, Set.of());
-    }
-
-    /** Lets a member without a leader serve the calls. */
-    public Invoker withoutLeader() {
-        return with(Option.WITHOUT_LEADER);
     }
 
     /** Restarts a call's timeout while data arrives on its connection, because its response may be queued after that data. */

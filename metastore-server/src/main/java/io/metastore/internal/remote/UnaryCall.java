@@ -160,8 +160,7 @@ final class UnaryCall<Q, R> {
     }
 
     boolean requiresLeader() {
-        return !invoker.options().contains(Invoker.Option.WITHOUT_LEADER)
-                && invoker.router().isRemote()
+        return invoker.router().isRemote()
                 && !(request instanceof StatusRequest)
                 && !(request instanceof RangeRequest range && range.getSerializable());
     }

@@ -9,6 +9,7 @@ import io.metastore.server.files.FileTrees;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -77,7 +78,7 @@ final class MemberRestore {
         Path snapshot;
         try {
             Files.createDirectories(work);
-            DataDirectory.force(settings.dataDir());
+            Fsync.force(settings.dataDir());
             FileTrees.delete(work.resolve("member")); // left by an interrupted restore
             FileTrees.delete(work.resolve("source"));
             snapshot = settings.source().snapshot(Files.createDirectory(work.resolve("source")));
@@ -95,7 +96,7 @@ final class MemberRestore {
             }
             Files.move(work.resolve("member"), settings.dataDir().resolve("member"), StandardCopyOption.ATOMIC_MOVE);
             FileTrees.delete(work);
-            DataDirectory.force(settings.dataDir());
+            Fsync.force(settings.dataDir());
         } catch (IOException | StartException | RuntimeException failure) {
             staged.discard();
             if (!retry) { // after a failed retry the interrupted restore is still incomplete

@@ -11,6 +11,7 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
+import io.metastore.storage.internal.Fsync;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,7 +69,7 @@ public final class StagedMember {
             Path link = Files.createSymbolicLink(
                     data.raft().resolve("log.tmp"), finalRaftDir().relativize(log));
             Files.move(link, data.log(), StandardCopyOption.ATOMIC_MOVE);
-            DataDirectory.force(data.raft());
+            Fsync.force(data.raft());
         }
     }
 

@@ -10,6 +10,7 @@ import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +62,7 @@ final class MemoryEngineSwitch {
             }
             // A crash must not leave half a database under the name of the state.
             Files.move(data.state(), obsolete, StandardCopyOption.ATOMIC_MOVE);
-            DataDirectory.force(obsolete.resolveSibling("."));
+            Fsync.force(obsolete.resolveSibling("."));
             FileTrees.delete(obsolete);
         }
     }

@@ -2,10 +2,10 @@ package io.metastore.server.cluster;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.StartException;
 import io.metastore.server.peer.HistoryClaim;
 import io.metastore.storage.internal.AtomicFile;
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ public record HistoryFile(Path file) {
     void write(@Nullable HistoryClaim claim) throws IOException {
         if (claim == null) {
             if (Files.deleteIfExists(file)) {
-                DataDirectory.force(file.resolveSibling("."));
+                Fsync.force(file.resolveSibling("."));
             }
             return;
         }

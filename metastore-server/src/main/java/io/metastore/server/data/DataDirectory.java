@@ -251,7 +251,7 @@ public final class DataDirectory implements AutoCloseable {
         Path target = logDir.toRealPath();
         boolean insideDataDir = target.startsWith(raft().resolve("../..").toRealPath());
         Files.createSymbolicLink(log(), insideDataDir ? raft().toRealPath().relativize(target) : logDir);
-        force(raft());
+        Fsync.force(raft());
     }
 
     private static boolean isInUse(Path logDir) throws IOException {
@@ -283,13 +283,8 @@ public final class DataDirectory implements AutoCloseable {
         }
         Files.createDirectory(directory);
         if (parent != null) {
-            force(parent);
+            Fsync.force(parent);
         }
-    }
-
-    /** Fsyncs a directory, so that its entries survive a power failure. */
-    public static void force(Path directory) throws IOException {
-        Fsync.force(directory);
     }
 
     public Path state() {
@@ -339,7 +334,7 @@ public final class DataDirectory implements AutoCloseable {
     public void noteNew() throws IOException {
         if (!isNew()) {
             Files.createFile(newFile());
-            force(member);
+            Fsync.force(member);
         }
     }
 
@@ -348,7 +343,7 @@ public final class DataDirectory implements AutoCloseable {
      */
     public void noteServing() throws IOException {
         if (Files.deleteIfExists(newFile())) {
-            force(member);
+            Fsync.force(member);
         }
     }
 
@@ -384,7 +379,7 @@ public final class DataDirectory implements AutoCloseable {
                 out.commit();
             }
         }
-        force(member);
+        Fsync.force(member);
     }
 
     public Path forceFile() {
@@ -404,16 +399,16 @@ public final class DataDirectory implements AutoCloseable {
     public Path setAside() throws IOException {
         Path aside = unusedSibling(member);
         Files.move(member, aside);
-        force(aside.resolve(".."));
+        Fsync.force(aside.resolve(".."));
         // The next member may have the same ID, and so the same directory under --wal-dir.
         Path link = aside.resolve(member.relativize(log()));
         if (Files.isSymbolicLink(link) && Files.isDirectory(link)) {
             Path linked = link.toRealPath();
             Path renamed = Files.move(linked, unusedSibling(linked));
-            force(renamed.resolve(".."));
+            Fsync.force(renamed.resolve(".."));
             Files.delete(link);
             Files.createSymbolicLink(link, renamed);
-            force(aside.resolve("raft"));
+            Fsync.force(aside.resolve("raft"));
         }
         return aside;
     }

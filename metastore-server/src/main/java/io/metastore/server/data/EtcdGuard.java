@@ -1,5 +1,6 @@
 package io.metastore.server.data;
 
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,13 +36,13 @@ final class EtcdGuard {
                 moveEtcdDataAside(member);
             }
             Files.createFile(member.resolve(SNAP));
-            DataDirectory.force(member);
+            Fsync.force(member);
         }
         // Create it after the guard file, without which this directory would look like etcd's.
         if (!Files.exists(member.resolve(WAL))) {
             try {
                 Files.createDirectory(member.resolve(WAL));
-                DataDirectory.force(member);
+                Fsync.force(member);
             } catch (IOException failure) { // a member must start on a full disk
                 LOG.warn("cannot create member/wal, which k3s and RKE2 look for error={}", failure.toString());
             }
@@ -56,8 +57,8 @@ final class EtcdGuard {
             Files.move(member.resolve(WAL), etcdMember.resolve(WAL));
         }
         Files.move(member.resolve(SNAP), etcdMember.resolve(SNAP));
-        DataDirectory.force(etcdMember);
-        DataDirectory.force(quarantineDir);
+        Fsync.force(etcdMember);
+        Fsync.force(quarantineDir);
         LOG.warn(
                 "etcd was started on this data directory; its data is not served and was moved aside dir={}",
                 quarantineDir);

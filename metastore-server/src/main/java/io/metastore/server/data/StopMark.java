@@ -2,6 +2,7 @@ package io.metastore.server.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ public enum StopMark {
     public static void clear(DataDirectory data) throws IOException {
         Files.deleteIfExists(REMOVED.fileIn(data));
         Files.deleteIfExists(SUPERSEDED.fileIn(data));
-        DataDirectory.force(data.root());
+        Fsync.force(data.root());
     }
 
     public Path fileIn(DataDirectory data) {
@@ -46,7 +47,7 @@ public enum StopMark {
         if (this != NONE && (!Files.exists(fileIn(data)) || isOutdated(data))) {
             // A full disk may still take an empty file.
             Files.write(fileIn(data), new byte[0]);
-            DataDirectory.force(data.root());
+            Fsync.force(data.root());
             Files.writeString(
                     fileIn(data),
                     reason + "\n" + committedHistoryIn(data.history()).orElse(""),

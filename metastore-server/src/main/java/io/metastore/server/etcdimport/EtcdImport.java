@@ -9,6 +9,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.files.FileTrees;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.EngineException;
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -121,8 +122,8 @@ public final class EtcdImport {
                 checked.identity().write(data); // this release starts the member, so its level applies
                 data.noteImported();
             }
-            DataDirectory.force(staging);
-            DataDirectory.force(dataDir);
+            Fsync.force(staging);
+            Fsync.force(dataDir);
             rename(member, original);
             rename(staging.resolve("member"), member);
             LOG.info(
@@ -134,6 +135,6 @@ public final class EtcdImport {
 
     private void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-        DataDirectory.force(dataDir);
+        Fsync.force(dataDir);
     }
 }

@@ -68,15 +68,9 @@ public final class PeerDiscovery {
      * Like {@link #askAny}, but skips stale responses: a peer can lag behind the one that acknowledged a change.
      *
      * @param retryTimeout how long to retry while all responses are stale
+     * @param failures receives the reason for each failed query
      * @return the first current response, otherwise the last stale one
      */
-    public static Optional<MembersResponse> askUntil(
-            PeerDialer dialer, List<URI> urls, Predicate<MembersResponse> upToDate, Duration retryTimeout)
-            throws InterruptedException {
-        return askUntil(dialer, urls, upToDate, retryTimeout, failure -> {});
-    }
-
-    /** Also passes the reason for each failed query to {@code failures}. */
     public static Optional<MembersResponse> askUntil(
             PeerDialer dialer,
             List<URI> urls,

@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * commit once this member has applied an entry of a later term without it (decision 0016).
  */
 public final class OwnProposals {
-    private static final long DEFAULT_MAX_BYTES = 64L << 20;
-
     /** Receives the proposals that this member will not see applied. Called on the apply thread. */
     interface Settler {
         /** The proposals did not commit and never will. They are settled, but their listeners are not notified yet. */
@@ -53,10 +51,6 @@ public final class OwnProposals {
     private long bytes;
     /** Written only by the apply thread, which may therefore read it without the lock. */
     private long appliedTerm;
-
-    public OwnProposals(long memberId) {
-        this(memberId, DEFAULT_MAX_BYTES);
-    }
 
     /** @param maxBytes bounds the proposals of a lagging follower, and those whose clients have given up */
     public OwnProposals(long memberId, long maxBytes) {

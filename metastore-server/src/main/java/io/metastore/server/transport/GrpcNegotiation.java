@@ -32,13 +32,6 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
     private final Duration minPingInterval;
 
     /**
-     * For connections whose calls are limited elsewhere.
-     */
-    public GrpcNegotiation(ProtocolDetector.Offer offer) {
-        this(offer, (channel, handler) -> {}, Duration.ZERO);
-    }
-
-    /**
      * @param admission installs the limits on a connection's calls
      * @param minPingInterval the interval that the gRPC server enforces, from which TLS connections are exempt
      */

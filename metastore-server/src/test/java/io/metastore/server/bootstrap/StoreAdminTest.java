@@ -50,7 +50,7 @@ class StoreAdminTest {
         try (KvEngine engine = onDisk(new MemoryEngine());
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             state.store().compactor().start();
-            var own = new OwnProposals(1);
+            var own = new OwnProposals(1, 64L << 20);
             var metrics = new RequestMetrics(new Metrics());
             var quota = state.quota(0);
             var applier = new Applier(state, quota, own, new SlowApplies(BOUND), metrics, Long.MAX_VALUE);

@@ -14,6 +14,7 @@ import io.metastore.server.metrics.EtcdMetrics;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.Scrape;
 import io.metastore.server.metrics.binder.RaftMetrics;
+import io.metastore.server.metrics.slowlog.WorkClocks;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.standby.StandbyMetrics;
 import java.nio.file.Path;
@@ -89,7 +90,7 @@ class MetricsReferenceTest {
 
     private static Scrape snapshotTransfers() {
         Metrics metrics = new Metrics();
-        RaftMetrics raft = new RaftMetrics(metrics);
+        RaftMetrics raft = new RaftMetrics(metrics, new WorkClocks());
         raft.snapshotSending(1);
         raft.snapshotSent(1, true, 1);
         raft.snapshotReceiving(1);

@@ -3,7 +3,7 @@ package io.metastore.server.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.metastore.server.data.DataDirectory;
+import io.metastore.storage.internal.Fsync;
 import io.metastore.storage.internal.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.FileSystem;
@@ -24,7 +24,7 @@ class NonPosixFileSystemTest {
             io.metastore.storage.internal.Fsync.force(directory);
             io.metastore.raft.internal.io.Fsync.force(directory);
 
-            assertThatThrownBy(() -> DataDirectory.force(directory.resolve("missing")))
+            assertThatThrownBy(() -> Fsync.force(directory.resolve("missing")))
                     .isInstanceOf(IOException.class);
             assertThat(OwnerOnly.directory(directory)).isEmpty();
         }

@@ -172,7 +172,7 @@ class PeerConnectionsTest {
         assertEchoes(connect(relay.url("http")), 5 << 20);
 
         assertThat(relay.accepted).as("the offer and two gRPC connections").hasValueGreaterThanOrEqualTo(3);
-        assertThat(PeerDiscovery.askUntil(dialer, List.of(relay.url("http")), any -> true, TIMEOUT))
+        assertThat(PeerDiscovery.askUntil(dialer, List.of(relay.url("http")), any -> true, TIMEOUT, failure -> {}))
                 .isPresent();
     }
 
@@ -199,7 +199,7 @@ class PeerConnectionsTest {
                 List.of("TLSv1.3"))));
 
         assertEchoes(connect(url), 1 << 20);
-        assertThat(PeerDiscovery.askUntil(dialer, List.of(url), any -> true, TIMEOUT))
+        assertThat(PeerDiscovery.askUntil(dialer, List.of(url), any -> true, TIMEOUT, failure -> {}))
                 .isPresent();
     }
 

@@ -427,11 +427,11 @@ class PeerNetworkTest {
         URI second = member(1, 12);
         List<URI> both = List.of(first, second);
 
-        assertThat(PeerDiscovery.askUntil(DIALER, both, response -> names(response, 12), BOUND))
+        assertThat(PeerDiscovery.askUntil(DIALER, both, response -> names(response, 12), BOUND, failure -> {}))
                 .hasValueSatisfying(response -> assertThat(names(response, 12)).isTrue());
         assertThat(requestCounts).containsExactlyInAnyOrderEntriesOf(Map.of(11L, 1, 12L, 1));
 
-        assertThat(PeerDiscovery.askUntil(DIALER, both, response -> requestCounts.get(11L) == 3, BOUND))
+        assertThat(PeerDiscovery.askUntil(DIALER, both, response -> requestCounts.get(11L) == 3, BOUND, failure -> {}))
                 .isPresent();
         assertThat(requestCounts.get(11L)).isEqualTo(3);
     }
@@ -441,7 +441,7 @@ class PeerNetworkTest {
     void discoveryUsesTheLastResponseIfNoPeerIsUpToDate() throws Exception {
         List<URI> urls = List.of(member(1, 11), member(1, 12));
 
-        assertThat(PeerDiscovery.askUntil(DIALER, urls, response -> false, Duration.ofSeconds(2)))
+        assertThat(PeerDiscovery.askUntil(DIALER, urls, response -> false, Duration.ofSeconds(2), failure -> {}))
                 .hasValueSatisfying(response -> assertThat(names(response, 12)).isTrue());
         assertThat(requestCounts.get(12L)).isGreaterThan(1);
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class OwnProposalsTest {
     private static final long SELF = 1;
 
-    private final OwnProposals own = new OwnProposals(SELF);
+    private final OwnProposals own = new OwnProposals(SELF, 64L << 20);
     private final List<CommandProposal> lost = new ArrayList<>();
     private final List<CommandProposal> unknown = new ArrayList<>();
     private final List<CommandProposal> perhapsInSnapshot = new ArrayList<>();

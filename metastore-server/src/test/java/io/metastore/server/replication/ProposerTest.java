@@ -43,7 +43,7 @@ class ProposerTest {
     Path dir;
 
     private final RequestMetrics metrics = new RequestMetrics(new Metrics());
-    private final OwnProposals own = new OwnProposals(SELF);
+    private final OwnProposals own = new OwnProposals(SELF, 64L << 20);
 
     private RaftNode start(StateMachine state) throws Exception {
         SlowApplies slow = new SlowApplies(Duration.ofSeconds(1));

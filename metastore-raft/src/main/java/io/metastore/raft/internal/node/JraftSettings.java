@@ -7,13 +7,8 @@ import com.alipay.sofa.jraft.option.ReadOnlyOption;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
 import io.metastore.raft.internal.rpc.MemberNodeOptions;
-import io.metastore.raft.internal.rpc.PeerCallMeter;
 import io.metastore.raft.internal.runtime.PeerIds;
-import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.storage.Directories;
-import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
-import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
-import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,14 +28,9 @@ public final class JraftSettings {
             RaftConfig config,
             JraftServices services,
             StateMachine machine,
-            PeerProgress progress,
-            PeerCallMeter meter,
-            InstallSnapshotBackoff snapshots,
-            SnapshotRefresh refresh,
-            CommitIndexBroadcaster commits) {
+            MemberNodeOptions.Rpc rpc) {
         int electionMillis = Math.toIntExact(config.electionTimeout().toMillis());
-        MemberNodeOptions options = new MemberNodeOptions(
-                config.memberId(), config.transport(), progress, meter, snapshots, refresh, commits);
+        MemberNodeOptions options = new MemberNodeOptions(rpc);
         options.setServiceFactory(services);
         options.setFsm(machine);
         options.setInitialConf(PeerIds.configuration(RaftMembers.ofVoters(config.voters())));

@@ -13,31 +13,28 @@ import java.util.function.Function;
 /** Node options that carry the member's transport, because jraft has one RPC factory per JVM. */
 public final class MemberNodeOptions extends NodeOptions {
 
-    private final long self;
-    private final PeerTransport transport;
-    private final PeerProgress progress;
-    private final PeerCallMeter meter;
-    private final InstallSnapshotBackoff snapshots;
-    private final SnapshotRefresh refresh;
-    private final CommitIndexBroadcaster commits;
-    private BooleanSupplier replicatorBusy = () -> false;
-    private Function<Message, byte[]> encoder = Message::toByteArray;
-
-    public MemberNodeOptions(
+    /**
+     * The collaborators of the member's {@link TransportRpcClient}.
+     *
+     * @param replicatorBusy whether a replicator is locked. Handling a response could then block, so responses are not
+     *     handled on the transport's thread.
+     * @param encoder serializes requests
+     */
+    public record Rpc(
             long self,
             PeerTransport transport,
             PeerProgress progress,
             PeerCallMeter meter,
             InstallSnapshotBackoff snapshots,
             SnapshotRefresh refresh,
-            CommitIndexBroadcaster commits) {
-        this.commits = commits;
-        this.refresh = refresh;
-        this.snapshots = snapshots;
-        this.self = self;
-        this.transport = transport;
-        this.progress = progress;
-        this.meter = meter;
+            CommitIndexBroadcaster commits,
+            BooleanSupplier replicatorBusy,
+            Function<Message, byte[]> encoder) {}
+
+    private final Rpc rpc;
+
+    public MemberNodeOptions(Rpc rpc) {
+        this.rpc = rpc;
     }
 
     /**
@@ -55,52 +52,7 @@ public final class MemberNodeOptions extends NodeOptions {
         return getElectionTimeoutMs() * 4L / 5;
     }
 
-    long self() {
-        return self;
-    }
-
-    PeerProgress progress() {
-        return progress;
-    }
-
-    PeerCallMeter meter() {
-        return meter;
-    }
-
-    InstallSnapshotBackoff snapshots() {
-        return snapshots;
-    }
-
-    SnapshotRefresh refresh() {
-        return refresh;
-    }
-
-    PeerTransport transport() {
-        return transport;
-    }
-
-    CommitIndexBroadcaster commits() {
-        return commits;
-    }
-
-    /**
-     * Sets the check for a locked replicator. While it is true, handling a response could block, so responses are not
-     * handled on the transport's thread.
-     */
-    public void setReplicatorBusy(BooleanSupplier busy) {
-        replicatorBusy = busy;
-    }
-
-    /** Sets the serializer of requests. */
-    public void setEncoder(Function<Message, byte[]> encoder) {
-        this.encoder = encoder;
-    }
-
-    Function<Message, byte[]> encoder() {
-        return encoder;
-    }
-
-    BooleanSupplier replicatorBusy() {
-        return replicatorBusy;
+    Rpc rpc() {
+        return rpc;
     }
 }

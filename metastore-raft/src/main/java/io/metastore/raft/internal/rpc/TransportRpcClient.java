@@ -21,11 +21,9 @@ import com.google.protobuf.Message;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
-import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftInternals;
 import io.metastore.raft.internal.workaround.ReadIndexHeartbeats;
-import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -33,8 +31,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Sends jraft's RPCs over the member's peer transport. */
@@ -44,34 +40,24 @@ public final class TransportRpcClient implements RpcClient {
     private static final int VOTE_TIMEOUTS = 60;
 
     private PeerTransport.@Nullable Client client;
-    private @Nullable PeerProgress progress;
-    private @Nullable PeerCallMeter meter;
-    private @Nullable InstallSnapshotBackoff snapshots;
-    private @Nullable SnapshotRefresh refresh;
-    private @Nullable CommitIndexBroadcaster commits;
-    private BooleanSupplier replicatorBusy = () -> false;
-    private Function<Message, byte[]> encoder = Message::toByteArray;
-    private boolean respondsOnOwnThreads;
+    private MemberNodeOptions.@Nullable Rpc rpc;
     private long heartbeatTimeoutMillis;
 
     @Override
     public boolean init(RpcOptions options) {
         MemberNodeOptions member = (MemberNodeOptions) options;
-        client = member.transport().connect(member.self());
-        progress = member.progress();
-        meter = member.meter();
+        rpc = member.rpc();
+        client = rpc.transport().connect(rpc.self());
         heartbeatTimeoutMillis = member.heartbeatTimeoutMillis();
-        snapshots = member.snapshots();
-        refresh = member.refresh();
-        commits = member.commits();
-        replicatorBusy = member.replicatorBusy();
-        encoder = member.encoder();
-        respondsOnOwnThreads = member.transport().hasOwnThreads();
         return true;
     }
 
     private PeerTransport.Client client() {
         return Objects.requireNonNull(client, "not initialized");
+    }
+
+    private MemberNodeOptions.Rpc rpc() {
+        return Objects.requireNonNull(rpc, "not initialized");
     }
 
     @Override
@@ -136,9 +122,9 @@ public final class TransportRpcClient implements RpcClient {
             long timeoutMillis) {
         PeerMethods.Method method = PeerMethods.of(request);
         Message message = (Message) request;
-        byte[] body = encoder.apply(message);
+        byte[] body = rpc().encoder().apply(message);
         long member = PeerIds.memberId(endpoint);
-        PeerProgress seen = Objects.requireNonNull(progress, "not initialized");
+        PeerProgress seen = rpc().progress();
         InvokeCallback trackedCallback = callback;
         if (request instanceof AppendEntriesRequest append) {
             long last = append.getPrevLogIndex() + append.getEntriesCount();
@@ -153,7 +139,7 @@ public final class TransportRpcClient implements RpcClient {
         } else if (request instanceof RequestVoteRequest vote && !vote.getPreVote()) {
             timeoutMillis *= VOTE_TIMEOUTS;
         } else if (request instanceof InstallSnapshotRequest install) {
-            var refreshed = Objects.requireNonNull(refresh, "not initialized").refresh();
+            var refreshed = rpc().refresh().refresh();
             seen.snapshotSending(member);
             if (refreshed.isPresent()) {
                 var unused = refreshed
@@ -168,21 +154,18 @@ public final class TransportRpcClient implements RpcClient {
             }
         }
         InvokeCallback ended =
-                Objects.requireNonNull(meter, "not initialized").calling(member, request, trackedCallback);
+                rpc().meter().calling(member, request, trackedCallback);
         Executor executor = callback.executor();
         Reply reply = new Reply(
-                member,
-                seen,
-                Objects.requireNonNull(snapshots, "not initialized"),
+                member, rpc(),
                 method,
                 ended,
                 executor == null ? Runnable::run : executor,
-                respondsOnOwnThreads && PeerMethods.isShort(message, body.length),
-                replicatorBusy);
+                rpc().transport().hasOwnThreads() && PeerMethods.isShort(message, body.length));
         if (PeerMethods.isOrderedWithEntries(message)) {
             client().callWithEntries(member, method.name(), body, timeoutMillis, reply);
             if (request instanceof AppendEntriesRequest append) {
-                commits().sent(member, append, notice -> client().callWithEntries(
+                rpc().commits().sent(member, append, notice -> client().callWithEntries(
                                 member,
                                 method.name(),
                                 notice.toByteArray(),
@@ -202,16 +185,12 @@ public final class TransportRpcClient implements RpcClient {
                 .build();
     }
 
-    private CommitIndexBroadcaster commits() {
-        return Objects.requireNonNull(commits, "not initialized");
-    }
-
     /** Follows up on an acknowledgement after jraft has processed it. */
     private InvokeCallback trackingProgress(PeerProgress seen, long member, long last, InvokeCallback callback) {
         return (response, failure) -> {
             callback.complete(response, failure);
             if (response instanceof AppendEntriesResponse append && append.getSuccess()) {
-                commits().broadcast();
+                rpc().commits().broadcast();
                 seen.taken(member, last);
             }
         };
@@ -225,18 +204,16 @@ public final class TransportRpcClient implements RpcClient {
      */
     private record Reply(
             long member,
-            PeerProgress progress,
-            InstallSnapshotBackoff snapshots,
+            MemberNodeOptions.Rpc rpc,
             PeerMethods.Method method,
             InvokeCallback callback,
             Executor executor,
-            boolean atOnce,
-            BooleanSupplier replicatorBusy)
+            boolean atOnce)
             implements PeerTransport.Reply {
 
         @Override
         public void answered(byte[] body) {
-            if (atOnce && !replicatorBusy.getAsBoolean()) {
+            if (atOnce && !rpc.replicatorBusy().getAsBoolean()) {
                 read(body);
             } else {
                 run(() -> read(body));
@@ -253,7 +230,7 @@ public final class TransportRpcClient implements RpcClient {
             }
             if (message instanceof AppendEntriesResponse append && append.getSuccess()) {
                 if (append.hasLastLogIndex()) {
-                    progress.answered(member, append.getTerm(), append.getLastLogIndex());
+                    rpc.progress().answered(member, append.getTerm(), append.getLastLogIndex());
                 }
             } else if (atOnce && !(message instanceof ReadIndexResponse)) {
                 run(() -> complete(message, null));
@@ -273,16 +250,16 @@ public final class TransportRpcClient implements RpcClient {
             if (method.name().equals(PeerMethods.INSTALL_SNAPSHOT)) {
                 if (response instanceof InstallSnapshotResponse install
                         && install.getErrorResponse().getErrorCode() == InstallSnapshotBackoff.NO_SPACE.getNumber()) {
-                    progress.snapshotRefused(member);
+                    rpc.progress().snapshotRefused(member);
                 }
-                snapshots.answered(
+                rpc.snapshots().answered(
                         member,
                         response,
                         () -> run(() -> {
                             callback.complete(response, failure);
                             // Record the end of this transfer now, because jraft may already be sending the next
                             // snapshot.
-                            progress.snapshotSent(member);
+                            rpc.progress().snapshotSent(member);
                         }));
             } else {
                 callback.complete(response, failure);

@@ -12,7 +12,7 @@ import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
-import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.io.Fsync;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -167,7 +167,7 @@ public final class RemoteSnapshot {
             }
             reused = 0;
         }
-        Directories.force(target);
+        Fsync.force(target);
         return reused;
     }
 

@@ -14,8 +14,8 @@ import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
 import io.metastore.raft.RaftObserver;
 import io.metastore.raft.ReplicatedStateMachine;
 import io.metastore.raft.SnapshotWork;
+import io.metastore.raft.internal.io.Fsync;
 import io.metastore.raft.internal.runtime.FatalErrors;
-import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.internal.workaround.AppliedStateSnapshotReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -234,7 +234,7 @@ public final class SnapshotFiles {
     private long force(Path path) throws IOException {
         long start = System.nanoTime();
         if (fsync) {
-            Directories.force(path);
+            Fsync.force(path);
         }
         return System.nanoTime() - start;
     }

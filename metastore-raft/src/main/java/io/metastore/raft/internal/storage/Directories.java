@@ -56,7 +56,7 @@ public final class Directories {
      * entry was durable.
      */
     public static void create(Path dir) throws IOException {
-        create(dir, Directories::force);
+        create(dir, Fsync::force);
     }
 
     static void create(Path dir, Syncer syncer) throws IOException {
@@ -83,12 +83,7 @@ public final class Directories {
             all.filter(Files::isDirectory).forEach(directories::push);
         }
         for (Path directory : directories) {
-            force(directory);
+            Fsync.force(directory);
         }
-    }
-
-    /** Fsyncs a file or a directory. */
-    public static void force(Path path) throws IOException {
-        Fsync.force(path);
     }
 }

@@ -1,6 +1,7 @@
 package io.metastore.raft.internal.storage;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.metastore.raft.internal.io.Fsync;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -85,7 +86,7 @@ public record Vote(long term, String votedFor) {
         }
         Files.move(next, dir.resolve(FILE_NAME), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         if (fsync) {
-            Directories.force(dir);
+            Fsync.force(dir);
         }
         preallocate(dir);
     }

@@ -142,14 +142,14 @@ class TransportRpcClientTest {
 
     private TransportRpcClient client(boolean ownThreads) {
         TransportRpcClient client = new TransportRpcClient();
-        client.init(new MemberNodeOptions(
+        client.init(new MemberNodeOptions(new MemberNodeOptions.Rpc(
                 LEADER,
                 new Wire(ownThreads),
                 progress,
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
                 new InstallSnapshotBackoff(timer, () -> {}),
                 new SnapshotRefresh(() -> false, null, System::nanoTime),
-                CommitIndexBroadcaster.of(new PatchedNode("local", PeerIds.of(LEADER)))));
+                CommitIndexBroadcaster.of(new PatchedNode("local", PeerIds.of(LEADER))), () -> false, Message::toByteArray)));
         return client;
     }
 

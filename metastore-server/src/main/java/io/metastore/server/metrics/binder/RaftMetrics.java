@@ -29,10 +29,6 @@ public final class RaftMetrics implements RaftObserver {
 
     private final WorkClocks.Clock fsync;
 
-    public RaftMetrics(Metrics metrics) {
-        this(metrics, new WorkClocks());
-    }
-
     public RaftMetrics(Metrics metrics, WorkClocks clocks) {
         fsync = clocks.fsync();
         Buckets buckets = Buckets.seconds(0.001, 14);

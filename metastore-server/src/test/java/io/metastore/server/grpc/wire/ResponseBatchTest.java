@@ -33,6 +33,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -98,7 +99,7 @@ class ResponseBatchTest {
         ProtocolDetector.Offer offer = new ProtocolDetector.Offer(true, null, null, new RejectedConnections("client"));
         Server server = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        InternalNettyServerCredentials.create(new GrpcNegotiation(offer)))
+                        InternalNettyServerCredentials.create(new GrpcNegotiation(offer, (connection, handler) -> {}, Duration.ZERO)))
                 .directExecutor()
                 .addService(ServerServiceDefinition.builder("test.Batches")
                         .addMethod(method(EncodedResponse.MARSHALLER), handler)

@@ -6,7 +6,6 @@ import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.Revision;
-import io.metastore.storage.mvcc.RevisionBump;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -24,11 +23,6 @@ public final class History {
 
     public History(KvEngine engine) {
         this.engine = engine;
-    }
-
-    /** See {@link RevisionBump}. */
-    public long bumpRevision() {
-        return RevisionBump.read(engine);
     }
 
     public static byte[] key(long main, long sub) {

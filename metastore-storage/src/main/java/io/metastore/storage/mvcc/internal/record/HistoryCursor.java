@@ -12,6 +12,7 @@ public final class HistoryCursor implements AutoCloseable {
     private final Cursor cursor;
     private final byte[] header = new byte[RecordHeader.MAX_HEADER_BYTES];
     private byte[] start = header;
+    /** Main and sub in eight bytes each, big-endian. */
     private byte[] revisionKey = header;
     private int storedBytes;
     private int replacedBytes;
@@ -34,11 +35,6 @@ public final class HistoryCursor implements AutoCloseable {
 
     public long sub() {
         return History.sub(revisionKey);
-    }
-
-    /** Main and sub in eight bytes each, big-endian. */
-    public byte[] revisionKey() {
-        return revisionKey;
     }
 
     /** The record alone, without reading the KeyValue. */
@@ -67,11 +63,6 @@ public final class HistoryCursor implements AutoCloseable {
      */
     public int storedBytes() {
         return storedBytes;
-    }
-
-    /** The header and the KeyValue as they are stored. */
-    public byte[] stored() {
-        return cursor.value();
     }
 
     public Change change() {

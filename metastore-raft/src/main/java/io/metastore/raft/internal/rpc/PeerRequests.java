@@ -1,25 +1,12 @@
 package io.metastore.raft.internal.rpc;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.rpc.Connection;
-import com.alipay.sofa.jraft.rpc.RaftServerService;
-import com.alipay.sofa.jraft.rpc.RpcContext;
-import com.alipay.sofa.jraft.rpc.RpcProcessor;
-import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
-import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
-import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
-import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
-import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
-import com.alipay.sofa.jraft.rpc.impl.core.InstallSnapshotRequestProcessor;
-import com.alipay.sofa.jraft.rpc.impl.core.ReadIndexRequestProcessor;
-import com.alipay.sofa.jraft.rpc.impl.core.RequestVoteRequestProcessor;
-import com.alipay.sofa.jraft.rpc.impl.core.TimeoutNowRequestProcessor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.metastore.raft.PeerTransport;
@@ -30,10 +17,8 @@ import io.metastore.raft.internal.runtime.ThreadNames;
 import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
 import io.metastore.raft.internal.workaround.EntryBackpressure;
 import io.metastore.raft.internal.workaround.FastFailover;
-import io.metastore.raft.internal.workaround.FollowerReadIndexPolicy;
 import io.metastore.raft.internal.workaround.PatchedNode;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -42,7 +27,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Dispatches peer requests to jraft. Only {@link PeerMethods} are served, not jraft's administrative RPCs. */
 public final class PeerRequests implements PeerTransport.Service, AutoCloseable {
@@ -56,15 +40,14 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     private final boolean inline;
     private final FastFailover failover;
     private final Runnable onDisconnect;
-    private final FollowerReadIndexPolicy reads;
     private final RaftObserver observer;
     private final ApplyLag lag;
     private final ThreadPoolExecutor executor;
     private final SnapshotRateLimiter snapshotLimiter;
     private final ScheduledExecutorService timer;
-    private final Map<String, RpcProcessor<? extends Message>> processors;
+    private final RequestProcessors processors;
+    private final PeerLiveness liveness;
     private final Map<String, PeerConnection> connections = new ConcurrentHashMap<>();
-    private final Set<Long> down = ConcurrentHashMap.newKeySet();
 
     /**
      * @param inline whether short requests may run on the transport's thread
@@ -89,7 +72,6 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         this.inline = inline;
         this.failover = failover;
         this.onDisconnect = onDisconnect;
-        this.reads = new FollowerReadIndexPolicy(node);
         this.snapshotLimiter = snapshotLimiter;
         this.timer = timer;
         this.observer = observer;
@@ -101,21 +83,8 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
                 new LinkedBlockingQueue<>(MAX_QUEUED),
                 names.factory("raft-peer"));
         executor.allowCoreThreadTimeOut(true);
-        processors = Map.of(
-                "AppendEntries",
-                new UnorderedResponses(executor),
-                "RequestVote",
-                new RequestVoteRequestProcessor(executor),
-                "ReadIndex",
-                new ReadIndexRequestProcessor(executor),
-                "TimeoutNow",
-                new TimeoutNowRequestProcessor(executor),
-                PeerMethods.INSTALL_SNAPSHOT,
-                new InstallSnapshotRequestProcessor(executor),
-                PeerMethods.GET_FILE,
-                new GetFileRequestProcessor(executor),
-                "Ping",
-                new PingRequestProcessor(executor));
+        processors = new RequestProcessors(node, executor);
+        liveness = new PeerLiveness(node, failover, executor);
     }
 
     @Override
@@ -158,39 +127,14 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         }
         Consumer<Message> observing =
                 request instanceof AppendEntriesRequest ? connection.backpressure::answered : observing(request);
-        RpcContext context = new Context(connection, respond -> {
-            observing.accept(respond);
-            respond(method, respond, reply);
-        });
         if (request instanceof AppendEntriesRequest append && connection.backpressure.refuses(append)) {
             respond(method, EntryBackpressure.BUSY, reply);
-        } else if (request instanceof InstallSnapshotRequest install && hasAllOf(install)) {
-            context.sendResponse(InstallSnapshotResponse.newBuilder()
-                    .setTerm(install.getTerm())
-                    .setSuccess(true)
-                    .build());
-        } else if (request instanceof ReadIndexRequest read) {
-            process(method.name(), context, reads.decide(read));
-        } else {
-            process(method.name(), context, request);
+            return;
         }
-    }
-
-    /**
-     * A leader that missed AppendEntries responses can send a snapshot below the applied index. jraft would fetch it,
-     * reject it as stale and receive it again forever. Reporting success makes the leader continue after it (etcd:
-     * raft.go, handleSnapshot).
-     */
-    private boolean hasAllOf(InstallSnapshotRequest install) {
-        PeerId leader = node.getLeaderId();
-        if (leader == null || !leader.toString().equals(install.getServerId())) {
-            return false;
-        }
-        try {
-            return install.getMeta().getLastIncludedIndex() <= node.getLastAppliedLogIndex();
-        } catch (IllegalStateException stoppedMeanwhile) {
-            return false;
-        }
+        processors.process(connection.from, method.name(), request, response -> {
+            observing.accept(response);
+            respond(method, response, reply);
+        });
     }
 
     private Executor executorFor(Message request, PeerConnection connection) {
@@ -247,43 +191,23 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         return new PeerConnection(from, new SerialExecutor(executor, MAX_QUEUED), new EntryBackpressure(node));
     }
 
-    @SuppressWarnings("unchecked")
-    private void process(String method, RpcContext context, Message request) {
-        RpcProcessor<? extends Message> processor = processors.get(method);
-        if (processor != null) {
-            ((RpcProcessor<Message>) processor).handleRequest(context, request);
-        }
-    }
-
     @Override
     public void disconnected(String from) {
         PeerConnection closed = connections.remove(from);
         onDisconnect.run();
         if (closed != null && !closed.inOrder.isIdle()) {
-            try {
-                // The queued requests of a dead leader restart the election timer, so report the leader as down again
-                // after them.
-                closed.inOrder.execute(() -> down.forEach(failover::memberDown));
-            } catch (RejectedExecutionException e) {
-                // The next refused connection also reports the peer as down.
-            }
+            liveness.reportAgainAfter(closed.inOrder);
         }
     }
 
     @Override
     public void memberUp(long member) {
-        down.remove(member);
-        try {
-            executor.execute(() -> node.resumeReplication(PeerIds.of(member)));
-        } catch (RejectedExecutionException e) {
-            // jraft's own timer resumes the replication later.
-        }
+        liveness.memberUp(member);
     }
 
     @Override
     public void memberDown(long member) {
-        down.add(member);
-        failover.memberDown(member);
+        liveness.memberDown(member);
     }
 
     @Override
@@ -292,40 +216,5 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         connections.clear();
     }
 
-    private record Context(PeerConnection connection, Consumer<Message> respond) implements RpcContext {
-
-        @Override
-        public void sendResponse(Object response) {
-            respond.accept((Message) response);
-        }
-
-        @Override
-        public Connection getConnection() {
-            throw new UnsupportedOperationException("the transport does not expose its connections");
-        }
-
-        @Override
-        public String getRemoteAddress() {
-            return connection.from;
-        }
-    }
-
     private record PeerConnection(String from, SerialExecutor inOrder, EntryBackpressure backpressure) {}
-
-    /**
-     * Sends each AppendEntries response as soon as it is ready; the leader's replicator restores the order. jraft's processor
-     * queues responses in request order, and drops them all when too many wait for a slow disk.
-     */
-    private static final class UnorderedResponses extends AppendEntriesRequestProcessor {
-
-        UnorderedResponses(Executor executor) {
-            super(executor);
-        }
-
-        @Override
-        public @Nullable Message processRequest0(
-                RaftServerService service, AppendEntriesRequest request, RpcRequestClosure done) {
-            return service.handleAppendEntriesRequest(request, done);
-        }
-    }
 }

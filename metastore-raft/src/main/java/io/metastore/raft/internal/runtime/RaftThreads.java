@@ -29,7 +29,7 @@ public final class RaftThreads implements AutoCloseable {
 
     public RaftThreads(long memberId, FatalErrors fatal) {
         names = new ThreadNames(memberId, fatal);
-        timer = new ScheduledThreadPoolExecutor(1, names.factory("raft-read"));
+        timer = new ScheduledThreadPoolExecutor(1, names.factory("raft-timer"));
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         node = new ScheduledThreadPoolExecutor(1, names.factory("raft-node"));
         node.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

@@ -1,0 +1,113 @@
+package io.metastore.raft.internal.node;
+
+import io.metastore.raft.Leadership;
+import io.metastore.raft.RaftConfig;
+import io.metastore.raft.RaftMembers;
+import io.metastore.raft.internal.runtime.NodeStatus;
+import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.snapshot.LogRetention;
+import io.metastore.raft.internal.snapshot.SnapshotFiles;
+import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
+import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.workaround.PatchedNode;
+import io.metastore.raft.log.SegmentedLog;
+import io.metastore.raft.shared.internal.DiskReserve;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+
+/** The leader's view of its followers, and of the log entries and snapshots that they still need. Thread-safe. */
+public final class Followers {
+    /** A snapshot is replaced before it is sent if this fraction of the snapshot interval has passed. */
+    private static final int OUTDATED_SNAPSHOT_DIVISOR = 16;
+
+    private final RaftConfig config;
+    private final PatchedNode node;
+    private final NodeStatus nodeStatus;
+    private final PeerProgress progress;
+    private final SegmentedLog segments;
+    private final SnapshotFiles snapshotFiles;
+    private final SnapshotRateLimiter snapshotLimiter;
+    private final LogRetention retention;
+
+    Followers(RaftConfig config, PatchedNode node, NodeStatus nodeStatus, PeerProgress progress, SegmentedLog segments, SnapshotFiles snapshotFiles, SnapshotRateLimiter snapshotLimiter) {
+        this.config = config;
+        this.node = node;
+        this.nodeStatus = nodeStatus;
+        this.progress = progress;
+        this.segments = segments;
+        this.snapshotFiles = snapshotFiles;
+        this.snapshotLimiter = snapshotLimiter;
+        this.retention = new LogRetention(config.maxInFlightBytes());
+    }
+
+    /** See {@code RaftNode#isFollowerRecovering}. */
+    public boolean isAnyRecovering() {
+        Leadership now = nodeStatus.leadership();
+        return snapshotLimiter.isSending()
+                || (now.self() && progress.isAnyRecovering(snapshotFiles.newestIndex(), now.term(), this::isConnected));
+    }
+
+    /** See {@code RaftNode#lastLogIndexOf}. */
+    public OptionalLong lastLogIndexOf(long member) {
+        return isConnected(member)
+                ? progress.lastLogIndex(member, nodeStatus.leadership().term())
+                : OptionalLong.empty();
+    }
+
+    public boolean isConnected(long member) {
+        return node.getRpcService().isConnected(PeerIds.of(member).getEndpoint());
+    }
+
+    /** Whether automatic snapshots wait, because the next one would truncate entries that a follower needs. */
+    public boolean retainsLog() {
+        return retention.isNeeded(snapshotFiles.newestIndex());
+    }
+
+    /** A recovering follower needs the current snapshot to resume its download, and the entries after it. */
+    boolean isSnapshotOutdated() {
+        long index = snapshotFiles.newestIndex();
+        long maxBytes = config.snapshotEveryBytes() / OUTDATED_SNAPSHOT_DIVISOR;
+        return index > 0 && maxBytes > 0 && segments.bytesAfter(index) > maxBytes && !isAnyRecovering();
+    }
+
+    boolean isReplicated(long index) {
+        return !nodeStatus.leadership().self()
+                || (!isAnyRecovering()
+                        && peers().allMatch(member -> lastLogIndexOf(member).orElse(index) >= index));
+    }
+
+    /** Called once per election timeout. The executor may block on the disk. */
+    void checkRetention(Executor executor) {
+        if (snapshotFiles.newestBytes() >= LogRetention.MIN_SNAPSHOT_BYTES && nodeStatus.leadership().self()) {
+            executor.execute(this::updateRetention);
+        } else {
+            retention.clear();
+        }
+    }
+
+    private void updateRetention() {
+        long term = nodeStatus.leadership().term();
+        List<LogRetention.Follower> followers = peers().map(member -> new LogRetention.Follower(
+                        member,
+                        progress.lastLogIndex(member, term),
+                        progress.isRecovering(member) && isConnected(member)))
+                .toList();
+        retention.update(
+                new LogRetention.Sizes(
+                        segments.firstIndex(),
+                        segments.lastIndex(),
+                        segments.bytesAfter(0),
+                        snapshotFiles.newestBytes(),
+                        DiskReserve.spareBytes(Directories.log(config.dir()), config.dir())),
+                followers);
+    }
+
+    private Stream<Long> peers() {
+        RaftMembers members = PeerIds.members(node.getCurrentConf());
+        return Stream.concat(members.voters().stream(), members.learners().stream())
+                .filter(member -> member != config.memberId());
+    }
+}

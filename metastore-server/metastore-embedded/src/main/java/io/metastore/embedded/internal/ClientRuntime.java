@@ -48,7 +48,8 @@ public final class ClientRuntime implements AutoCloseable {
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
     private final Set<CompletableFuture<?>> revocations = ConcurrentHashMap.newKeySet();
-    private final ListenerPool watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
+    private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
+    private final QueuedEvents queuedEvents = new QueuedEvents();
     private final ScanOrigins scanOrigins = new ScanOrigins();
     private volatile boolean closed;
 
@@ -61,7 +62,11 @@ public final class ClientRuntime implements AutoCloseable {
         return timer;
     }
 
-    ListenerPool watchListeners() {
+    QueuedEvents queuedEvents() {
+        return queuedEvents;
+    }
+
+    Executor watchListeners() {
         return watchListeners;
     }
 

@@ -10,7 +10,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,31 +28,14 @@ final class ListenerPool extends ThreadPoolExecutor {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(10);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long SOFT_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 16;
-    private static final long HARD_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     private final CallTimer timer;
     private final Map<Thread, Long> busySince = new ConcurrentHashMap<>();
     private final AtomicBoolean checking = new AtomicBoolean();
-    private final AtomicLong queuedBytes = new AtomicLong();
 
     ListenerPool(ThreadFactory threads, CallTimer timer, RejectedExecutionHandler afterShutdown) {
         super(BASE_THREADS, MAX_THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads, afterShutdown);
         this.timer = timer;
-    }
-
-    /** Accounts for the events that wait for listeners. */
-    void addQueuedBytes(long bytes) {
-        queuedBytes.addAndGet(bytes);
-    }
-
-    /** Whether slow listeners must stop queueing events. */
-    boolean isScarce() {
-        return queuedBytes.get() >= SOFT_LIMIT_BYTES;
-    }
-
-    boolean isFull() {
-        return queuedBytes.get() >= HARD_LIMIT_BYTES;
     }
 
     @Override

@@ -189,15 +189,15 @@ final class ResumingWatch implements Watch, Futures.Releasable {
 
     /** Queues the events of a response, or returns false if there is no memory for them. */
     boolean offer(WatchResponse response) {
-        ListenerPool pool = rpc.runtime().watchListeners();
+        QueuedEvents all = rpc.runtime().queuedEvents();
         long queued = queuedBytes.get();
         long now = System.nanoTime();
         if (queued == 0) {
             queuedNanos = now;
         }
         if (queued >= MAX_QUEUED_BYTES
-                || (pool.isScarce() && now - queuedNanos > SLOW_NANOS)
-                || (pool.isFull() && queued + response.getSerializedSize() > MIN_QUEUED_BYTES)) {
+                || (all.isScarce() && now - queuedNanos > SLOW_NANOS)
+                || (all.isFull() && queued + response.getSerializedSize() > MIN_QUEUED_BYTES)) {
             return false;
         }
         List<Event> events = cursor.take(response);
@@ -211,7 +211,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     }
 
     private void account(long bytes) {
-        rpc.runtime().watchListeners().addQueuedBytes(bytes);
+        rpc.runtime().queuedEvents().add(bytes);
         queuedBytes.addAndGet(bytes);
     }
 

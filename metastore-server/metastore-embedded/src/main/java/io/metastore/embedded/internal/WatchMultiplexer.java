@@ -187,7 +187,7 @@ final class WatchMultiplexer {
     }
 
     private void addWhenThereIsMemory(ResumingWatch watch) {
-        if (runtime.watchListeners().isFull() && !watch.isClosed()) {
+        if (runtime.queuedEvents().isFull() && !watch.isClosed()) {
             runtime.schedule(MAX_PAUSE, () -> addWhenThereIsMemory(watch));
         } else {
             add(watch);

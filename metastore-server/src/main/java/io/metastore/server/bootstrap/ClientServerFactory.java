@@ -7,13 +7,9 @@ import io.metastore.api.EtcdError;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.admission.Admission;
 import io.metastore.server.auth.SimpleTokens;
-import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.cluster.Rollback;
 import io.metastore.server.config.ServerConfig;
-import io.metastore.server.console.Console;
 import io.metastore.server.diagnostics.sampling.Traffic;
-import io.metastore.server.diagnostics.stats.StatsEndpoint;
-import io.metastore.server.gateway.Gateway;
 import io.metastore.server.grpc.GrpcServer;
 import io.metastore.server.grpc.Services;
 import io.metastore.server.grpc.concurrency.WaitingCalls;
@@ -22,12 +18,10 @@ import io.metastore.server.grpc.watch.WatchAccess;
 import io.metastore.server.grpc.watch.WatchService;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.http.Health;
-import io.metastore.server.http.HttpEndpoint;
 import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.metrics.CallMetrics;
-import io.metastore.server.metrics.Scrapes;
 import io.metastore.server.metrics.binder.MemberMetrics;
 import io.metastore.server.metrics.binder.MemoryMetrics;
 import io.metastore.server.metrics.slowlog.SlowCalls;
@@ -45,37 +39,31 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.lease.ExpiryQueue;
-import io.metastore.storage.mvcc.PrefixReader;
 import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.watch.WatchHub;
-import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Builds a member's client services and serves them over gRPC, over HTTP and in process. */
+/** Builds a member's gRPC services. {@link HttpFrontFactory} adds HTTP, and {@link ClientServers} opens the listeners. */
 final class ClientServerFactory {
     private static final Logger LOG = LoggerFactory.getLogger(ClientServerFactory.class);
     private static final long LEASE_BYTES = 400;
-    private static final long GATEWAY_WARMUP_DELAY_SECONDS = 1;
-    private static final int READ_QUEUE = 10_000;
     private static final int HASH_QUEUE = 64;
     private static final int DEFRAG_QUEUE = 64;
-    private static final int CONSOLE_QUEUE = 256;
 
     private final WaitingCalls waiting = new WaitingCalls();
     private final ServerConfig config;
     private final Replica replica;
-    private final AuthServices callers;
+    private final AuthServices auth;
     private final BackgroundServices background;
     private final MemberThreads threads;
     private final Instrumentation instrumentation;
@@ -86,14 +74,14 @@ final class ClientServerFactory {
     ClientServerFactory(
             ServerConfig config,
             Replica replica,
-            AuthServices callers,
+            AuthServices auth,
             BackgroundServices background,
             MemberThreads threads,
             Instrumentation instrumentation,
             Closer closer) {
         this.config = config;
         this.replica = replica;
-        this.callers = callers;
+        this.auth = auth;
         this.background = background;
         this.threads = threads;
         this.instrumentation = instrumentation;
@@ -101,55 +89,8 @@ final class ClientServerFactory {
         this.account = new MemoryAccount(MemoryBudget.of(config).clientBytes());
     }
 
-    /** Services that are built but do not listen yet. */
-    final class Prepared {
-        private final ClientListeners listeners;
-        private final GrpcServer.Settings settings;
-        private final List<ServerServiceDefinition> services;
-        private final GrpcServer.Front front;
-        private final ManagedChannel loopback;
-        private final LeaderOutlook outlook;
-
-        private Prepared(
-                ClientListeners listeners,
-                GrpcServer.Settings settings,
-                List<ServerServiceDefinition> services,
-                GrpcServer.Front front,
-                ManagedChannel loopback,
-                LeaderOutlook outlook) {
-            this.outlook = outlook;
-            this.listeners = listeners;
-            this.settings = settings;
-            this.services = services;
-            this.front = front;
-            this.loopback = loopback;
-        }
-
-        /** Opens the metrics listeners. They need no leader, so liveness probes pass while the member waits for peers. */
-        void serveMetrics(BooleanSupplier failed) throws IOException {
-            if (!listeners.metrics().listeners().isEmpty()) {
-                closer.register(GrpcServer.start(settings.ofMetrics(listeners.metrics()), List.of(), front, failed));
-            }
-        }
-
-        /** Opens the client listeners. */
-        RunningMember serve(BooleanSupplier failed) throws IOException {
-            GrpcServer grpc = closer.register(GrpcServer.start(settings, services, waiting, front, failed));
-            grpc.drainWhile(() -> !failed.getAsBoolean() && outlook.hasOrAwaitsLeader(), config.requestTimeout());
-            if (config.http().gateway() && !listeners.clients().listeners().isEmpty()) {
-                // Delayed, so that it slows down neither start-up nor the first clients.
-                var unused = threads.timer()
-                        .schedule(
-                                () -> threads.admin().execute(Gateway::prepare),
-                                GATEWAY_WARMUP_DELAY_SECONDS,
-                                TimeUnit.SECONDS);
-            }
-            return new RunningMember(closer, grpc, settings.inProcessName(), loopback, replica);
-        }
-    }
-
     /** Builds the services. Does not block and needs no leader. */
-    Prepared prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry, Standby standby) {
+    ClientServers prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry, Standby standby) {
         MemoryBudget memory = MemoryBudget.of(config);
         startAccounting(memory, expiry);
         SchedulerLanes lanes = SchedulerLanes.of(memory, threads);
@@ -196,9 +137,9 @@ final class ClientServerFactory {
                         expiry,
                         background.limits(),
                         random,
-                        callers.access(),
-                        callers.tokens(),
-                        callers.passwords(),
+                        auth.access(),
+                        auth.tokens(),
+                        auth.passwords(),
                         loopback,
                         background.membership(),
                         background.handover(),
@@ -216,7 +157,7 @@ final class ClientServerFactory {
                                 calls,
                                 new SlowCalls(config.slow(), instrumentation.slowApplies()),
                                 instrumentation.requests(),
-                                callers.auditor(),
+                                auth.auditor(),
                                 traffic)),
                 waiting,
                 List.of(watches.definition()));
@@ -228,30 +169,15 @@ final class ClientServerFactory {
                 urgentReaders.newClient(),
                 () -> Standby.isIncomplete(state) ? Optional.of(EtcdError.STANDBY_NOT_SEEDED) : Optional.empty());
         bindMetrics(hub, health);
-        Scrapes scrapes = new Scrapes(instrumentation.metrics(), threads.pool("scrape", 1, READ_QUEUE));
-        Gateway gateway =
-                new Gateway(loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), account);
-        StatsEndpoint stats = new StatsEndpoint(
-                callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, threads.admin());
-        HttpEndpoint http = HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text);
-        PeerStatus peerStatus = new PeerStatus(
-                replica,
-                LevelServices.capacityOf(config),
-                () -> instrumentation.metrics().gaugeValue("metastore_backup_age_seconds"),
-                threads.pool("peer-status", 1, CONSOLE_QUEUE));
-        if (config.http().console()) {
-            Console.Sources sources = new Console.Sources(replica, peerStatus, background.leases(), scrapes, traffic);
-            http = http.with(new Console(
-                    sources,
-                    callers.access(),
-                    gateway,
-                    threads.pool("console", 2, CONSOLE_QUEUE),
-                    config.http().consoleReadOnly()));
-        }
-        GrpcServer.Front front = new GrpcServer.Front(
-                listeners.tls(), lanes.handshakes(), http, HttpEndpoint.ofMetrics(health, scrapes::text));
+        GrpcServer.Front front = new HttpFrontFactory(config, replica, auth.access(), background.leases(), threads, instrumentation.metrics())
+                .build(listeners, lanes, health, loopback, account, traffic);
+        GrpcServer.Settings settings = settings(listeners, memory, inProcessName);
+        return new ClientServers(listeners, settings, services, waiting, front, loopback, outlook, closer);
+    }
+
+    private GrpcServer.Settings settings(ClientListeners listeners, MemoryBudget memory, String inProcessName) {
         int loops = config.eventLoops() > 0 ? config.eventLoops() : memory.cores();
-        GrpcServer.Settings settings = new GrpcServer.Settings(
+        return new GrpcServer.Settings(
                 threads.prefix(),
                 listeners.clients(),
                 maxConnections(memory),
@@ -264,7 +190,6 @@ final class ClientServerFactory {
                 config.maxConcurrentStreams(),
                 config.keepAlive(),
                 config.reusePort());
-        return new Prepared(listeners, settings, services, front, loopback, outlook);
     }
 
     private void startAccounting(MemoryBudget memory, ExpiryQueue expiry) {
@@ -276,13 +201,13 @@ final class ClientServerFactory {
         }
         MemoryMetrics.bind(instrumentation.metrics(), account);
         MemoryAccount.Share tokens = account.share(MemoryUse.TOKENS);
-        if (callers.tokens() instanceof SimpleTokens simple) {
+        if (auth.tokens() instanceof SimpleTokens simple) {
             simple.limitTo(tokens.limit(), tokens::refused);
         }
         // Replicated state also grows through other members, so it is measured instead of reserved.
         threads.repeat(Duration.ofSeconds(1), () -> {
             account.share(MemoryUse.LEASES).set(expiry.size() * LEASE_BYTES);
-            tokens.set(callers.tokens() instanceof SimpleTokens simple ? simple.heapBytes() : 0);
+            tokens.set(auth.tokens() instanceof SimpleTokens simple ? simple.heapBytes() : 0);
         });
     }
 
@@ -311,7 +236,7 @@ final class ClientServerFactory {
         WatchService watches = closer.register(new WatchService(new WatchService.Parts(
                 hub,
                 headers,
-                WatchAccess.of(callers.access()),
+                WatchAccess.of(auth.access()),
                 leader,
                 learner,
                 threads.replies(),
@@ -319,10 +244,10 @@ final class ClientServerFactory {
                 config.watchProgressInterval(),
                 Services.maxMessageBytes(config),
                 account,
-                callers.auditor())));
+                auth.auditor())));
         replica.state().auth().addListener(new AuthListener() {
             @Override
-            public void published(AuthState auth) {
+            public void published(AuthState state) {
                 watches.recheck();
             }
         });

@@ -205,7 +205,7 @@ final class MemberStarter {
         Storage storage = openStorage(data);
         EngineMetrics.bind(instrumentation.metrics(), storage.engine());
         CompletableFuture<ReadBarrier> reads = new CompletableFuture<>();
-        AuthServices callers =
+        AuthServices auth =
                 AuthServices.start(config, storage.state(), reads, threads, instrumentation.metrics(), closer);
         Cluster cluster = resolveCluster(decision, storage);
         if (cluster.isAlone(storage.state())) {
@@ -235,15 +235,15 @@ final class MemberStarter {
                 instrumentation.metrics(),
                 closer);
         Standby standby = createStandby(replica, background.limits(), heap);
-        ClientServerFactory.Prepared front = new ClientServerFactory(
-                        config, replica, callers, background, threads, instrumentation, closer)
+        ClientServers front = new ClientServerFactory(
+                        config, replica, auth, background, threads, instrumentation, closer)
                 .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry(), standby);
         probes.close();
         front.serveMetrics(closing::isCompletedExceptionally);
         Runnable refreshMetrics = exportMetrics(instrumentation, replica); // an alert needs them without a quorum
 
         LevelServices levels = new LevelServices(config, data, storage.engine(), replica);
-        awaitReady(data, replica, peers, callers);
+        awaitReady(data, replica, peers, auth);
         publisher(replica)
                 .bootstrap(cluster.effective().founders(), peers.history().foundingCommands());
         List<Command> profile = new ArrayList<>(levels.admit());
@@ -453,7 +453,7 @@ final class MemberStarter {
     }
 
     /** Waits until a leader is known and this member has applied all committed entries. */
-    private void awaitReady(DataDirectory data, Replica replica, Peers peers, AuthServices callers)
+    private void awaitReady(DataDirectory data, Replica replica, Peers peers, AuthServices auth)
             throws StartException, IOException, ExecutionException, InterruptedException {
         RaftNode raft = replica.raft();
         await(raft.awaitReady(), StartupCondition.LEADER, replica);
@@ -461,7 +461,7 @@ final class MemberStarter {
             throw Bootstrap.dataIsGone(replica.memberId());
         }
         LOG.debug("leader known leader={}", Long.toHexString(raft.leadership().leaderMemberId()));
-        if (callers.tokens() instanceof SimpleTokens simple) {
+        if (auth.tokens() instanceof SimpleTokens simple) {
             // After the replay, whose tokens may have expired long ago.
             // Before catching up, so that tokens issued while this member was down are valid here.
             replica.state().auth().addListener(simple);
@@ -498,10 +498,10 @@ final class MemberStarter {
     }
 
     /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
-    private RunningMember serve(ClientServerFactory.Prepared front, Storage storage, Replica replica)
+    private RunningMember serve(ClientServers front, Storage storage, Replica replica)
             throws StartException, IOException, InterruptedException {
         storage.engine().onDamage(corruption -> fatal.fatal("the state is damaged", corruption));
-        RunningMember member = front.serve(closing::isCompletedExceptionally);
+        RunningMember member = front.serve(config, replica, threads, closing::isCompletedExceptionally);
         List<URI> reachable = BoundPorts.in(config.advertiseClientUrls(), member.addresses());
         if (!reachable.equals(config.advertiseClientUrls())) {
             publish(replica, reachable, List.of());

@@ -124,22 +124,26 @@ class LeaderChangeTest {
         Channel channel =
                 ClientInterceptors.intercept(survivor.channel(), MetadataUtils.newAttachHeadersInterceptor(headers));
 
-        muteLeader();
-        List<Future<PutResponse>> writes = new ArrayList<>();
-        // Status is served without a leader, so the loop also sends writes during the election.
-        while (Set.of(0L, leader.id()).contains(survivor.status().getLeader())) {
-            if (control(survivor).leaderId() == 0 && writes.size() < 100) {
-                writes.add(put(channel, "key"));
-            }
-            Thread.yield();
-        }
-        for (Future<PutResponse> write : writes) {
-            write.get();
-        }
-        assertThat(versionOf("key")).isEqualTo(writes.size());
-
-        cluster.stop(leader);
+        // The survivor stays connected to a quorum, but the election cannot end: the muted member cannot campaign, and it
+        // refuses its vote, because it has an entry that the survivor lacks.
         cluster.stop(followers.get(1));
+        muteLeader();
+        Future<PutResponse> unreplicated = put(leader.channel(), "unreplicated");
+        Eventually.await(LocalCluster.BOUND, () -> "an election", () -> control(survivor).leaderId() == 0);
+
+        Future<PutResponse> write = put(channel, "key");
+        // A serializable read passes the same check, and completes without a leader.
+        KVGrpc.newBlockingStub(channel)
+                .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).setSerializable(true).build());
+        assertThat(control(survivor).leaderId()).isZero();
+        assertThat(write).isNotDone();
+
+        control(leader).blockPeers(Set.of());
+        write.get();
+        assertThat(versionOf("key")).isOne();
+
+        unreplicated.cancel(true);
+        cluster.stop(leader);
         // The survivor may still be the leader for a moment.
         Eventually.answer(LocalCluster.BOUND, () -> {
             Throwable failure = catchThrowable(put(channel, "key")::get);

@@ -13,10 +13,10 @@ import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.backup.continuous.ContinuousBackup;
 import io.metastore.server.cluster.Bootstrap;
 import io.metastore.server.cluster.BootstrapDriver;
+import io.metastore.server.cluster.ClusterIdentityKeeper;
 import io.metastore.server.cluster.ClusterPeers;
 import io.metastore.server.cluster.ExitWatch;
 import io.metastore.server.cluster.ForcedCluster;
-import io.metastore.server.cluster.HistoryKeeper;
 import io.metastore.server.cluster.JoinRequests;
 import io.metastore.server.cluster.LeaderLog;
 import io.metastore.server.cluster.MemberAttributesPublisher;
@@ -172,8 +172,8 @@ final class MemberStarter {
     }
 
     private record Peers(Cluster cluster, PeerNetwork network, ExitWatch exits, PeerHashes hashes, JoinRequests joins) {
-        HistoryKeeper history() {
-            return exits.history();
+        ClusterIdentityKeeper clusterIdentity() {
+            return exits.clusterIdentity();
         }
     }
 
@@ -218,7 +218,7 @@ final class MemberStarter {
 
         // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
         decision.bootstrap().store(data, storage.state().appliedIndex());
-        peers.history().store();
+        peers.clusterIdentity().store();
         LevelServices.markIfRestored(data, storage.state());
         Replica replica = startRaft(storage, peers, dialer, instrumentation, logScan);
         reads.complete(replica.raft().reads());
@@ -245,11 +245,11 @@ final class MemberStarter {
         LevelServices levels = new LevelServices(config, data, storage.engine(), replica);
         awaitReady(data, replica, peers, auth);
         publisher(replica)
-                .bootstrap(cluster.effective().founders(), peers.history().foundingCommands());
+                .bootstrap(cluster.effective().founders(), peers.clusterIdentity().foundingCommands());
         List<Command> profile = new ArrayList<>(levels.admit());
-        profile.addAll(peers.history().foundingCommands()); // after the profile, which sets the level that they need
+        profile.addAll(peers.clusterIdentity().foundingCommands()); // after the profile, which sets the level that they need
         publish(replica, config.advertiseClientUrls(), profile);
-        peers.history().caughtUp(replica);
+        peers.clusterIdentity().caughtUp(replica);
         caughtUp.complete(null);
         peers.exits().compareBeforeServing(dialer);
         peers.joins().start(replica, background.membership(), threads.pool("join", 1, 1));
@@ -368,7 +368,7 @@ final class MemberStarter {
                 storage.data(), cluster.configured(), catchUpGuard.inFrontOf(peers.network(), state, memberId));
         if (cluster.forced()) {
             ForcedCluster.force(
-                    raftConfig, state.members(), applier, peers.history().forcingCommands());
+                    raftConfig, state.members(), applier, peers.clusterIdentity().forcingCommands());
             StopMark.clear(storage.data());
         }
         storage.data().noteForce(config.forceNewCluster(), config.advertisePeerUrls());
@@ -423,8 +423,8 @@ final class MemberStarter {
         startRemovalMonitor(replica, peers.exits());
         GuardedWorker exitWorker = threads.worker("other-cluster");
         threads.repeat(ExitWatch.INTERVAL, () -> peers.exits().tick(replica, dialer, exitWorker));
-        GuardedWorker historyWorker = threads.worker("history");
-        threads.repeat(HistoryKeeper.INTERVAL, () -> peers.history().tick(replica, historyWorker));
+        GuardedWorker identityWorker = threads.worker("history");
+        threads.repeat(ClusterIdentityKeeper.INTERVAL, () -> peers.clusterIdentity().tick(replica, identityWorker));
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(
                         () -> state.appliedIndex() + state.store().operations().ranges(),
@@ -473,8 +473,8 @@ final class MemberStarter {
             // An initial member catches up by publishing its attributes, as etcd does at every start.
             await(raft.reads().catchUp(), StartupCondition.COMMITTED_ENTRIES, replica);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
-            if (peers.history().foundingCommands().isEmpty()) {
-                peers.history().caughtUp(replica); // before publishing can make it a voter, or raise the level
+            if (peers.clusterIdentity().foundingCommands().isEmpty()) {
+                peers.clusterIdentity().caughtUp(replica); // before publishing can make it a voter, or raise the level
             }
         }
         catchUpGuard.disarm();

@@ -1,11 +1,11 @@
 package io.metastore.server.cli;
 
 import io.metastore.raft.offline.internal.RaftFiles;
-import io.metastore.server.cluster.HistoryFile;
+import io.metastore.server.cluster.ClusterIdentityFile;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.server.replication.Applier;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 record StoppedMember(
         Identity identity,
         String name,
-        @Nullable HistoryClaim history,
+        @Nullable ClusterIdentityClaim history,
         long term,
         long lastIndex,
         long appliedIndex,
@@ -153,13 +153,13 @@ record StoppedMember(
                 : KvEngine.excerpt(Applier.stateIn(raft.snapshot().orElseThrow()));
     }
 
-    private static @Nullable HistoryClaim historyOf(Path member, MemberStore members) throws StartException {
-        HistoryClaim claim = new HistoryFile(member.resolve("history")).read();
+    private static @Nullable ClusterIdentityClaim historyOf(Path member, MemberStore members) throws StartException {
+        ClusterIdentityClaim claim = new ClusterIdentityFile(member.resolve("history")).read();
         return claim != null && claim.committed()
                 ? claim
                 : members.levels()
                         .history()
-                        .map(known -> new HistoryClaim(known, true))
+                        .map(known -> new ClusterIdentityClaim(known, true))
                         .orElse(null);
     }
 }

@@ -260,7 +260,7 @@ public final class BootstrapDriver implements AutoCloseable {
      */
     public ExitWatch watch(StateMachine state, Bootstrap bootstrap, boolean restored, boolean forced)
             throws IOException, StartException {
-        HistoryKeeper history = new HistoryKeeper(data, state, bootstrap, restored, forced);
+        ClusterIdentityKeeper history = new ClusterIdentityKeeper(data, state, bootstrap, restored, forced);
         return new ExitWatch(machine, data, state, bootstrap, restored, history, pollTimeout(config));
     }
 

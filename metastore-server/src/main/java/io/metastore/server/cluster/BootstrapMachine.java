@@ -14,7 +14,7 @@ import io.metastore.server.cluster.BootstrapStep.Resume;
 import io.metastore.server.cluster.BootstrapStep.Start;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StopMark;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -525,7 +525,7 @@ class BootstrapMachine {
     }
 
     /** @param others the running voters that have another history */
-    synchronized Optional<Exit> outvoted(@Nullable HistoryClaim own, int voters, List<String> others) {
+    synchronized Optional<Exit> outvoted(@Nullable ClusterIdentityClaim own, int voters, List<String> others) {
         return others.isEmpty() || voters - others.size() > voters / 2
                 ? Optional.empty()
                 : Optional.of(exit(

@@ -7,8 +7,8 @@ import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.value.HostPort;
 import io.metastore.server.data.Identity;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.server.peer.ClusterView;
-import io.metastore.server.peer.HistoryClaim;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.tls.ServerTls;
@@ -218,8 +218,8 @@ public final class ClusterPeers {
         }
 
         @Override
-        public @Nullable HistoryClaim history() {
-            return exits.history().claim();
+        public @Nullable ClusterIdentityClaim history() {
+            return exits.clusterIdentity().claim();
         }
 
         @Override

@@ -7,14 +7,14 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftSeed;
-import io.metastore.raft.shared.internal.HistoryConflict;
+import io.metastore.raft.shared.internal.LogConflict;
 import io.metastore.server.cluster.BootstrapStep.Exit;
 import io.metastore.server.cluster.BootstrapStep.Poll;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.ServiceFile;
 import io.metastore.server.data.StartException;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerDiscovery;
 import io.metastore.server.replication.Replica;
@@ -44,7 +44,7 @@ public final class ExitWatch {
     private final DataDirectory data;
     private final StateMachine state;
     private final Identity identity;
-    private final HistoryKeeper history;
+    private final ClusterIdentityKeeper clusterIdentity;
     private final DataLossDetector dataLoss;
     private final Duration pollTimeout;
     private final CompletableFuture<String> exit = new CompletableFuture<>();
@@ -60,14 +60,14 @@ public final class ExitWatch {
             StateMachine state,
             Bootstrap bootstrap,
             boolean restored,
-            HistoryKeeper history,
+            ClusterIdentityKeeper clusterIdentity,
             Duration pollTimeout)
             throws IOException, StartException {
         this.machine = machine;
         this.data = data;
         this.state = state;
         this.identity = bootstrap.identity();
-        this.history = history;
+        this.clusterIdentity = clusterIdentity;
         this.pollTimeout = pollTimeout;
         boolean alone = bootstrap.founders().size() == 1;
         // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
@@ -91,8 +91,8 @@ public final class ExitWatch {
                 || (Files.exists(data.raft().resolveSibling("restored-from")) && RaftSeed.isInFirstTerm(data.raft()));
     }
 
-    public HistoryKeeper history() {
-        return history;
+    public ClusterIdentityKeeper clusterIdentity() {
+        return clusterIdentity;
     }
 
     public DataLossDetector dataLoss() {
@@ -107,10 +107,10 @@ public final class ExitWatch {
     /** This member's response to a poll. Does not block. */
     MembersResponse describe() {
         Replica replica = serving;
-        HistoryClaim claim = history.claim();
+        ClusterIdentityClaim claim = clusterIdentity.claim();
         MembersResponse.Builder facts = MembersResponse.newBuilder()
                 .setClusterId(identity.clusterId())
-                .setNoData(history.isEmptyFounder())
+                .setNoData(clusterIdentity.isEmptyFounder())
                 .setHistory(claim != null && claim.committed() ? claim.encode() : "")
                 .setProvisional(state.store().currentRevision() <= 1 || dataLoss.isProvisional());
         state.members().members().forEach(member -> facts.addMembers(member.toProto()));
@@ -180,7 +180,7 @@ public final class ExitWatch {
                 .map(Long::toHexString)
                 .sorted()
                 .toList();
-        machine.outvoted(history.claim(), voters.size(), others).ifPresent(this::stop);
+        machine.outvoted(clusterIdentity.claim(), voters.size(), others).ifPresent(this::stop);
     }
 
     private void compare(PeerDialer dialer) throws InterruptedException {
@@ -200,7 +200,7 @@ public final class ExitWatch {
     /** Returns the failure to report: the given one, or the explanation of a contradicted entry. */
     public Throwable raftFailed(Throwable failure) {
         for (Throwable cause : Throwables.getCausalChain(failure)) {
-            if (cause instanceof HistoryConflict) {
+            if (cause instanceof LogConflict) {
                 Exit step = machine.contradicted(String.valueOf(cause.getMessage()));
                 stop(step);
                 return new StartException(step.reason());

@@ -1,7 +1,7 @@
 package io.metastore.server.cluster;
 
 import io.metastore.api.peer.MembersResponse;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.storage.cluster.Member;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,17 +39,17 @@ final class PeerResponses {
 
     /** True unless the responses show a difference. */
     static boolean haveSameHistory(MembersResponse first, MembersResponse second) {
-        HistoryClaim ours = history(first);
-        HistoryClaim theirs = history(second);
+        ClusterIdentityClaim ours = history(first);
+        ClusterIdentityClaim theirs = history(second);
         return first.getClusterId() == second.getClusterId()
                 && (ours == null
                         || theirs == null
                         || ours.history().getId() == theirs.history().getId());
     }
 
-    static @Nullable HistoryClaim history(MembersResponse response) {
+    static @Nullable ClusterIdentityClaim history(MembersResponse response) {
         try {
-            return response.getHistory().isEmpty() ? null : HistoryClaim.decode(response.getHistory());
+            return response.getHistory().isEmpty() ? null : ClusterIdentityClaim.decode(response.getHistory());
         } catch (IllegalArgumentException malformed) {
             return null;
         }

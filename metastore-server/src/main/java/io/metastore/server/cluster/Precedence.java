@@ -6,7 +6,7 @@ import static io.metastore.server.cluster.PeerResponses.responder;
 
 import io.metastore.api.log.History;
 import io.metastore.api.peer.MembersResponse;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.storage.cluster.Member;
 import java.util.Collection;
 import java.util.Comparator;
@@ -124,14 +124,14 @@ final class Precedence {
     }
 
     private static History historyOf(MembersResponse cluster) {
-        HistoryClaim claim = history(cluster);
+        ClusterIdentityClaim claim = history(cluster);
         return claim == null ? History.getDefaultInstance() : claim.history();
     }
 
     /** Whether this cluster was forced from the other, whose member learns of its removal as soon as it calls. */
     private static boolean evicts(MembersResponse own, MembersResponse other, LongPredicate removed) {
-        HistoryClaim ours = history(own);
-        HistoryClaim theirs = history(other);
+        ClusterIdentityClaim ours = history(own);
+        ClusterIdentityClaim theirs = history(other);
         return own.getClusterId() == other.getClusterId()
                 && ours != null
                 && theirs != null

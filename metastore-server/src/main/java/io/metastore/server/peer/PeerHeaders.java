@@ -24,7 +24,7 @@ record PeerHeaders(
         long to,
         List<URI> fromUrls,
         boolean toHasServed,
-        @Nullable HistoryClaim history) {
+        @Nullable ClusterIdentityClaim history) {
     private static final Metadata.Key<String> CLUSTER = key("metastore-cluster-id");
     private static final Metadata.Key<String> FROM = key("metastore-from");
     private static final Metadata.Key<String> TO = key("metastore-to");
@@ -105,7 +105,7 @@ record PeerHeaders(
                     Long.parseUnsignedLong(to, 16),
                     parsed,
                     metadata.containsKey(TO_HAS_SERVED),
-                    history == null ? null : HistoryClaim.decode(history));
+                    history == null ? null : ClusterIdentityClaim.decode(history));
         } catch (IllegalArgumentException | URISyntaxException malformed) {
             return null;
         }

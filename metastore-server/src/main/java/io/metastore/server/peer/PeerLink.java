@@ -307,7 +307,7 @@ final class PeerLink implements AutoCloseable {
             if (status.getCode() == Status.Code.PERMISSION_DENIED
                     && PeerListener.REMOVED.equals(status.getDescription())) {
                 owner.removed();
-            } else if (isMismatch(status, HistoryGate.MISMATCH)) {
+            } else if (isMismatch(status, ClusterIdentityGate.MISMATCH)) {
                 owner.hasOtherHistory(member);
                 owner.metOtherCluster(url);
             } else if (isMismatch(status, PeerListener.CLUSTER_MISMATCH)) {

@@ -72,7 +72,7 @@ final class PeerListener implements AutoCloseable {
     private final long maxUnansweredBytes;
     private final ClusterView cluster;
     private final Target target;
-    private final HistoryGate histories;
+    private final ClusterIdentityGate histories;
     private final Map<InboundStream.Wire, Caller> streams = new ConcurrentHashMap<>();
     /** All framed connections, which gRPC's shutdown does not close. */
     private final ChannelGroup framed = new DefaultChannelGroup("framed", ImmediateEventExecutor.INSTANCE, true);
@@ -90,7 +90,7 @@ final class PeerListener implements AutoCloseable {
             long self,
             long maxUnansweredBytes,
             ClusterView cluster,
-            HistoryGate histories,
+            ClusterIdentityGate histories,
             Target target) {
         this.clusterId = clusterId;
         this.self = self;
@@ -230,7 +230,7 @@ final class PeerListener implements AutoCloseable {
         if (headers == null) {
             return Status.INVALID_ARGUMENT.withDescription("missing or malformed peer headers");
         }
-        HistoryClaim theirs = headers.history();
+        ClusterIdentityClaim theirs = headers.history();
         if (!cluster.acceptsPeers(headers.fromUrls(), theirs == null || !theirs.isEmpty())) {
             return Status.UNAVAILABLE.withDescription("the server has no data, and waits to found or join a cluster");
         }
@@ -242,7 +242,7 @@ final class PeerListener implements AutoCloseable {
         Status byHistory = refusalByHistory(headers.from(), theirs);
         if (byHistory != null) {
             cluster.metOtherCluster(headers.fromUrls());
-            HistoryClaim own = cluster.history();
+            ClusterIdentityClaim own = cluster.history();
             if (own != null && own.committed() && headers.to() == self && headers.toHasServed()) {
                 // A sole initial member that has lost its data learns of it only from this caller.
                 cluster.servedInOtherHistory(headers.from());
@@ -271,22 +271,22 @@ final class PeerListener implements AutoCloseable {
     }
 
     /** Ignores the member ID that the caller expects: the successor of that member can respond as well. */
-    private @Nullable Status refusalByHistory(long caller, @Nullable HistoryClaim theirs) {
-        HistoryClaim own = cluster.history();
+    private @Nullable Status refusalByHistory(long caller, @Nullable ClusterIdentityClaim theirs) {
+        ClusterIdentityClaim own = cluster.history();
         if (own == null || theirs == null) {
             return null;
         }
         if (own.continues(theirs) && refused.contains(caller)) {
             return Status.PERMISSION_DENIED.withDescription(REMOVED);
         }
-        if (HistoryClaim.relation(own, theirs) != HistoryClaim.Relation.OTHER) {
+        if (ClusterIdentityClaim.relation(own, theirs) != ClusterIdentityClaim.Relation.OTHER) {
             return null;
         }
         histories.mismatched(caller);
         return Status.FAILED_PRECONDITION.withDescription(String.format(
                 Locale.ROOT,
                 "%s: member %x has %s, and member %x has %s; keep one, and set aside the data of the members that have the other",
-                HistoryGate.MISMATCH,
+                ClusterIdentityGate.MISMATCH,
                 self,
                 own,
                 caller,
@@ -298,7 +298,7 @@ final class PeerListener implements AutoCloseable {
         Set<Long> others = histories.compareAgain();
         streams.forEach((wire, caller) -> {
             if (others.contains(caller.member())) {
-                wire.close(Status.FAILED_PRECONDITION.withDescription(HistoryGate.MISMATCH));
+                wire.close(Status.FAILED_PRECONDITION.withDescription(ClusterIdentityGate.MISMATCH));
             }
         });
     }

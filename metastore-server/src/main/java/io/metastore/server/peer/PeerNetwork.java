@@ -60,7 +60,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private final Settings settings;
     private final ClusterView cluster;
     private final PeerLoop loop;
-    private final HistoryGate histories;
+    private final ClusterIdentityGate histories;
     private final PeerListener listener;
     private final PeerAddresses addresses = new PeerAddresses();
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
@@ -78,8 +78,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         this.settings = settings;
         this.cluster = cluster;
         this.loop = new PeerLoop(settings.threadPrefix());
-        this.histories = new HistoryGate(cluster::history);
-        handlers.put(HistoryGate.ANNOUNCE, this::announced);
+        this.histories = new ClusterIdentityGate(cluster::history);
+        handlers.put(ClusterIdentityGate.ANNOUNCE, this::announced);
         this.listener = new PeerListener(
                 settings.clusterId(),
                 settings.memberId(),
@@ -261,15 +261,15 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** Runs on the event loop, so that the latest claim arrives last. A link that is down announces once it is up. */
     private void announce(long member) {
         if (historyChanged && connectedFor(member) != null) {
-            HistoryClaim claim = cluster.history();
+            ClusterIdentityClaim claim = cluster.history();
             byte[] body = (claim == null ? "" : claim.encode()).getBytes(StandardCharsets.US_ASCII);
-            var unused = call(member, HistoryGate.ANNOUNCE, body, settings.electionTimeout());
+            var unused = call(member, ClusterIdentityGate.ANNOUNCE, body, settings.electionTimeout());
         }
     }
 
     private void announced(long from, byte[] body, Reply reply) {
         histories.announced(
-                from, body.length == 0 ? null : HistoryClaim.decode(new String(body, StandardCharsets.US_ASCII)));
+                from, body.length == 0 ? null : ClusterIdentityClaim.decode(new String(body, StandardCharsets.US_ASCII)));
         reply.answered(Frame.EMPTY);
         listener.compareHistories();
     }

@@ -8,7 +8,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.ServiceFile;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -70,7 +70,7 @@ class PrecedenceTest {
         return flags.describe(flags.self().id())
                 .setClusterId(history.getId())
                 .addMembers(flags.self().toProto())
-                .setHistory(new HistoryClaim(history.build(), true).encode())
+                .setHistory(new ClusterIdentityClaim(history.build(), true).encode())
                 .setServingMillis(millis.get(0))
                 .addAllEarlierMillis(millis.subList(1, millis.size()))
                 .build();

@@ -4,7 +4,7 @@ import io.metastore.api.log.History;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StopMark;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -28,14 +28,14 @@ final class SimulatedPod {
     }
 
     /** The replicated state after an entry. */
-    record Log(String namespace, HistoryClaim claim, long index, List<Member> members, Set<Long> removed, int writes) {
+    record Log(String namespace, ClusterIdentityClaim claim, long index, List<Member> members, Set<Long> removed, int writes) {
         static Log first(String namespace, long historyId, List<Member> members, int writes) {
             History history = History.newBuilder()
                     .setId(historyId)
                     .setGeneration(1)
                     .setRestoredRevision(writes)
                     .build();
-            return new Log(namespace, new HistoryClaim(history, true), 1, members, Set.of(), writes);
+            return new Log(namespace, new ClusterIdentityClaim(history, true), 1, members, Set.of(), writes);
         }
 
         long historyId() {
@@ -77,10 +77,10 @@ final class SimulatedPod {
             History history = History.newBuilder()
                     .setId(historyId)
                     .setGeneration(historyId)
-                    .setForcedFrom(HistoryClaim.firstId(claim.history()))
+                    .setForcedFrom(ClusterIdentityClaim.firstId(claim.history()))
                     .build();
             return new Log(
-                    namespace, new HistoryClaim(history, true), alone.index, alone.members, alone.removed, writes);
+                    namespace, new ClusterIdentityClaim(history, true), alone.index, alone.members, alone.removed, writes);
         }
     }
 

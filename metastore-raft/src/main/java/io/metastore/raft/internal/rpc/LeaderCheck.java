@@ -10,7 +10,7 @@ import io.metastore.raft.internal.runtime.FatalErrors;
 import io.metastore.raft.internal.storage.AppliedMark;
 import io.metastore.raft.internal.storage.ElectionLog;
 import io.metastore.raft.internal.storage.ElectionLog.Election;
-import io.metastore.raft.shared.internal.HistoryConflict;
+import io.metastore.raft.shared.internal.LogConflict;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -98,7 +98,7 @@ public final class LeaderCheck {
         if (contradiction != null) {
             fatal.report(
                     "the leader has another history",
-                    new HistoryConflict(applied.index(), applied.term(), contradiction));
+                    new LogConflict(applied.index(), applied.term(), contradiction));
         }
         return contradiction == null;
     }

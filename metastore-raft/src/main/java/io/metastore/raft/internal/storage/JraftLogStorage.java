@@ -15,7 +15,7 @@ import io.metastore.raft.internal.runtime.FatalErrors;
 import io.metastore.raft.internal.workaround.UnreadableEntry;
 import io.metastore.raft.log.LogRecord;
 import io.metastore.raft.log.SegmentedLog;
-import io.metastore.raft.shared.internal.HistoryConflict;
+import io.metastore.raft.shared.internal.LogConflict;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -229,7 +229,7 @@ public final class JraftLogStorage implements LogStorage {
         }
         fatal.report(
                 "the leader has another history",
-                new HistoryConflict(applied.index(), applied.term(), "the leader has other entries after " + index));
+                new LogConflict(applied.index(), applied.term(), "the leader has other entries after " + index));
         return false;
     }
 

@@ -37,8 +37,8 @@ final class WatchMultiplexer {
     private final ClientRuntime runtime;
     private final Invoker invoker;
     private final Executor serial;
-    private final HistoryCheck history;
-    /** The watches that belong on the stream. A watch is absent while its listener or a {@link HistoryCheck} holds it up. */
+    private final ResumeCheck history;
+    /** The watches that belong on the stream. A watch is absent while its listener or a {@link ResumeCheck} holds it up. */
     private final Set<ResumingWatch> active = new LinkedHashSet<>();
 
     private volatile @Nullable WatchStream stream;
@@ -51,7 +51,7 @@ final class WatchMultiplexer {
         this.runtime = runtime;
         this.invoker = invoker;
         this.serial = MoreExecutors.newSequentialExecutor(runtime::runStreamTask);
-        this.history = new HistoryCheck(invoker);
+        this.history = new ResumeCheck(invoker);
     }
 
     /** Thread-safe. */

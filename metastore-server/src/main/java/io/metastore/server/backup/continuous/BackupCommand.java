@@ -83,13 +83,13 @@ public final class BackupCommand {
         catalog.problems().forEach(this::warn);
         catalog.omissions().forEach(this::warn);
         if (verify) {
-            report.printVerdict(new History(catalog, timeline));
+            report.printVerdict(new Ancestry(catalog, timeline));
         }
     }
 
     private BackupReader reader() {
-        String timeline = options.matchedOptionValue("--timeline", History.CURRENT);
-        if (options.hasMatchedOption("--timeline") && !History.isId(timeline) && !timeline.matches("0*[1-9]\\d{0,8}")) {
+        String timeline = options.matchedOptionValue("--timeline", Ancestry.CURRENT);
+        if (options.hasMatchedOption("--timeline") && !Ancestry.isId(timeline) && !timeline.matches("0*[1-9]\\d{0,8}")) {
             throw badArguments(options, "--timeline must be positive, or an ID from 'backup list'");
         }
         return new BackupReader(directories, timeline, progress, this::warn);
@@ -105,10 +105,10 @@ public final class BackupCommand {
             throw badArguments(options, "--limit must be positive");
         }
         long since = options.hasMatchedOption("--since") ? time("--since") : 0;
-        DeleteSearch search = reader().read(history -> {
+        DeleteSearch search = reader().read(ancestry -> {
             DeleteSearch attempt = new DeleteSearch(options.matchedOptionValue("--prefix", ""), since, limit);
-            attempt.search(history, tempDir(), progress);
-            history.catalog().omissions().forEach(this::warn);
+            attempt.search(ancestry, tempDir(), progress);
+            ancestry.catalog().omissions().forEach(this::warn);
             return attempt;
         });
         out.printf(Locale.ROOT, DELETION_ROW, "REVISION", "TIME", "DELETED", "FIRST KEY");
@@ -135,7 +135,7 @@ public final class BackupCommand {
         UndoPlanner planner = new UndoPlanner(revision, KeyRange.ofPrefix(Key.of(prefix)), tempDir(), progress);
         try (CommandClient client = new ConnectionOptions(options, System.getenv()).connect()) {
             Undo undo = new Undo(client, options.matchedOptionValue("--apply", false), out, progress, this::warn);
-            try (UndoPlan plan = reader().read(history -> planner.plan(history, undo.historyCheck()))) {
+            try (UndoPlan plan = reader().read(ancestry -> planner.plan(ancestry, undo.sameClusterCheck()))) {
                 undo.run(plan, options.matchedOptionValue("--skip-cluster-check", false));
             }
         }

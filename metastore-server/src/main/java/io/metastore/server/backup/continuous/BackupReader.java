@@ -10,12 +10,12 @@ import java.util.function.Consumer;
 /**
  * Runs tasks on a backup, and avoids corrupt files where an older snapshot or another member allows it.
  *
- * @param timeline the number or ID of a timeline, or {@link History#CURRENT}
+ * @param timeline the number or ID of a timeline, or {@link Ancestry#CURRENT}
  */
 record BackupReader(List<Location> directories, String timeline, Progress progress, Consumer<String> warnings) {
 
     interface Task<T> {
-        T run(History history) throws IOException;
+        T run(Ancestry ancestry) throws IOException;
     }
 
     /** If the task fails, verifies all files and repeats it without the corrupt ones. */
@@ -23,8 +23,8 @@ record BackupReader(List<Location> directories, String timeline, Progress progre
         Catalog catalog = Catalog.read(directories, false, progress);
         catalog.problems().forEach(warnings);
         try {
-            return task.run(new History(catalog, timeline));
-        } catch (History.AmbiguousException | StoreUnavailableException failure) {
+            return task.run(new Ancestry(catalog, timeline));
+        } catch (Ancestry.AmbiguousException | StoreUnavailableException failure) {
             // Do not retry without corrupt files: that could silently select another timeline.
             throw failure;
         } catch (IOException failure) {
@@ -37,7 +37,7 @@ record BackupReader(List<Location> directories, String timeline, Progress progre
                     || verified.timelines().size() != catalog.timelines().size()) {
                 throw failure;
             }
-            return task.run(new History(verified, timeline));
+            return task.run(new Ancestry(verified, timeline));
         }
     }
 }

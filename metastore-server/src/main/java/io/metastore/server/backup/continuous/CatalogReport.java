@@ -50,13 +50,13 @@ record CatalogReport(Catalog catalog, PrintStream out) {
     }
 
     /** Throws unless the backup is complete. */
-    void printVerdict(History history) throws IOException {
-        Timeline timeline = history.tip();
+    void printVerdict(Ancestry ancestry) throws IOException {
+        Timeline timeline = ancestry.tip();
         long last = timeline.latest()
                 .orElseThrow(() -> new IOException("no revision is restorable in the current timeline"))
                 .last()
                 .revision();
-        if (!history.problems().isEmpty()) {
+        if (!ancestry.problems().isEmpty()) {
             throw new IOException("files are corrupt or missing; the last restorable revision is " + last);
         }
         Timeline.Gap gap = timeline.firstLoss().orElse(null);

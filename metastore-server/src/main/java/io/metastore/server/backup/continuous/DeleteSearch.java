@@ -47,8 +47,8 @@ final class DeleteSearch {
     }
 
     /** Replays each revision once, however many members have it. */
-    void search(History history, Path scratchParent, Progress progress) throws IOException {
-        for (History.Part part : history.parts()) {
+    void search(Ancestry ancestry, Path scratchParent, Progress progress) throws IOException {
+        for (Ancestry.Part part : ancestry.parts()) {
             long searched = 0;
             for (Span span : part.timeline().spans().stream()
                     .sorted(Comparator.comparingLong(each -> each.first().index()))

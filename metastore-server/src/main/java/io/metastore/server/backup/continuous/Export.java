@@ -17,7 +17,7 @@ record Export(BackupReader backup, Optional<Target> target) {
     /** Uses the file's directory for temporary data. */
     Target.Point to(Path file) throws IOException {
         return backup.read(
-                history -> write(target.isPresent() ? history.locate(target.get()) : history.latest(), file));
+                ancestry -> write(target.isPresent() ? ancestry.locate(target.get()) : ancestry.latest(), file));
     }
 
     private Target.Point write(Target.Point point, Path file) throws IOException {

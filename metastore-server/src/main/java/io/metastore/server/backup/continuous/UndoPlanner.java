@@ -4,7 +4,7 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.ScratchEngine;
-import io.metastore.server.backup.undo.HistoryCheck;
+import io.metastore.server.backup.undo.SameClusterCheck;
 import io.metastore.server.backup.undo.UndoPlan;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
@@ -21,10 +21,10 @@ import java.util.List;
 record UndoPlanner(long revision, KeyRange keys, Path scratchParent, Progress progress) {
 
     /** The caller closes the plan. */
-    UndoPlan plan(History history, HistoryCheck check) throws IOException {
-        Target.Point before = history.locate(new Target.BeforeRevision(revision));
-        long last = history.lastRevisionOf(before.span());
-        UndoPlan plan = new UndoPlan(scratchParent, revision, last, history.clusterIdsWith(before.span()));
+    UndoPlan plan(Ancestry ancestry, SameClusterCheck check) throws IOException {
+        Target.Point before = ancestry.locate(new Target.BeforeRevision(revision));
+        long last = ancestry.lastRevisionOf(before.span());
+        UndoPlan plan = new UndoPlan(scratchParent, revision, last, ancestry.clusterIdsWith(before.span()));
         try (ScratchEngine scratch = ScratchEngine.in(scratchParent);
                 Replay replay = new Replay(before.span(), before.position(), scratch, progress)) {
             MvccStore store = replay.state().store();

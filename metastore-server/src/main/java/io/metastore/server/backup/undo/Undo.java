@@ -50,7 +50,7 @@ public final class Undo {
 
     private final CommandClient client;
     private final GuardedTxns txns;
-    private final HistoryCheck history;
+    private final SameClusterCheck history;
     private final boolean apply;
     private final PrintStream out;
     private final Progress progress;
@@ -63,7 +63,7 @@ public final class Undo {
             throws IOException {
         this.client = client;
         this.txns = new GuardedTxns(client);
-        this.history = new HistoryCheck(client);
+        this.history = new SameClusterCheck(client);
         this.apply = apply;
         this.out = out;
         this.progress = progress;
@@ -72,7 +72,7 @@ public final class Undo {
     }
 
     /** The planner must feed this check before {@link #run}. */
-    public HistoryCheck historyCheck() {
+    public SameClusterCheck sameClusterCheck() {
         return history;
     }
 

@@ -282,7 +282,7 @@ class ContinuousBackupTest {
         store.awaitBackup();
 
         assertThat(store.directory.chains()).hasSize(2);
-        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision " + (entries + 1) + ", 1 keys");
+        assertThat(restored(Optional.empty(), Ancestry.CURRENT)).contains("revision " + (entries + 1) + ", 1 keys");
         assertThat(restored(Optional.empty(), "1")).contains("revision 3, 2 keys");
         for (int revision = 2; revision <= entries + 1; revision++) {
             assertThat(restored(revision)).contains("1 keys");
@@ -507,7 +507,7 @@ class ContinuousBackupTest {
         store.stopBackup();
         store.prune(Long.MAX_VALUE);
 
-        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 1 keys");
+        assertThat(restored(Optional.empty(), Ancestry.CURRENT)).contains("revision 5, 1 keys");
         assertThatThrownBy(() -> restored(3)).hasMessageContaining("--timeline=1");
         assertThat(restored(Optional.empty(), "1")).contains("revision 3, 2 keys");
     }
@@ -567,7 +567,7 @@ class ContinuousBackupTest {
             copy.stopBackup();
             copy.prune(Long.MAX_VALUE);
         }
-        assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
+        assertThatThrownBy(() -> restored(Optional.empty(), Ancestry.CURRENT))
                 .hasMessageContaining("different clusters");
     }
 
@@ -620,7 +620,7 @@ class ContinuousBackupTest {
             nested.putEach("x", "y");
         }
         assertThat(run("verify").exitCode()).isZero();
-        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 2, 1 keys");
+        assertThat(restored(Optional.empty(), Ancestry.CURRENT)).contains("revision 2, 1 keys");
     }
 
     @Test
@@ -639,7 +639,7 @@ class ContinuousBackupTest {
                         "Timeline 2 (abandoned), from revision 3 of timeline 1:",
                         "Timeline 3 (current), from revision 5 of timeline 2:",
                         "intact; the last restorable revision is 6");
-        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 6, 3 keys");
+        assertThat(restored(Optional.empty(), Ancestry.CURRENT)).contains("revision 6, 3 keys");
         assertThat(restored(4)).contains("2 keys");
         assertThat(restored(2)).contains("1 keys");
         assertThatThrownBy(() -> restored(7)).hasMessageContainingAll("before it is 6", "--timeline=1");
@@ -661,7 +661,7 @@ class ContinuousBackupTest {
                 store.awaitBackup();
             }
         }
-        assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
+        assertThatThrownBy(() -> restored(Optional.empty(), Ancestry.CURRENT))
                 .hasMessageContainingAll("--timeline=1", "--timeline=2");
     }
 
@@ -675,7 +675,7 @@ class ContinuousBackupTest {
         }
 
         assertThat(restored(3)).contains("revision 3, 2 keys");
-        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 3, 2 keys");
+        assertThat(restored(Optional.empty(), Ancestry.CURRENT)).contains("revision 3, 2 keys");
         assertThat(run("list").output()).contains("Timeline 1 (current)", "Timeline 2 (empty)");
         assertThat(restored(Optional.empty(), "2")).contains("revision 1, 0 keys, leases [1]");
     }
@@ -725,7 +725,7 @@ class ContinuousBackupTest {
         store.putEach("y");
 
         assertThat(run("list").output()).containsOnlyOnce("(abandoned)");
-        assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
+        assertThatThrownBy(() -> restored(Optional.empty(), Ancestry.CURRENT))
                 .hasMessageContainingAll("different clusters", "up to revision 2", "up to revision 6");
     }
 
@@ -739,7 +739,7 @@ class ContinuousBackupTest {
         store.stopBackup();
         store.prune(Long.MAX_VALUE);
 
-        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 4 keys");
+        assertThat(restored(Optional.empty(), Ancestry.CURRENT)).contains("revision 5, 4 keys");
     }
 
     @ParameterizedTest
@@ -766,7 +766,7 @@ class ContinuousBackupTest {
         Run verify = run("verify");
         assertThat(verify.exitCode()).isEqualTo(1);
         assertThat(verify.output()).contains(message);
-        assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
+        assertThatThrownBy(() -> restored(Optional.empty(), Ancestry.CURRENT))
                 .hasMessageContaining("the latest state is not restorable");
     }
 
@@ -940,7 +940,7 @@ class ContinuousBackupTest {
     }
 
     private String restored(Target target) throws IOException {
-        return restored(Optional.of(target), History.CURRENT);
+        return restored(Optional.of(target), Ancestry.CURRENT);
     }
 
     private String restored(Optional<Target> target, String timeline) throws IOException {

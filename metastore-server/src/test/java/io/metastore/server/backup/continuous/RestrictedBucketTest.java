@@ -190,7 +190,7 @@ class RestrictedBucketTest {
         awaitGauge("gaps", 1);
         try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
             Catalog verified = Catalog.read(List.of(storage.root()), true, Progress.none());
-            assertThat(new History(verified, History.CURRENT).latest().revision())
+            assertThat(new Ancestry(verified, Ancestry.CURRENT).latest().revision())
                     .isEqualTo(5 + laterRestarts);
         }
     }
@@ -299,7 +299,7 @@ class RestrictedBucketTest {
     private long latestRevision() throws IOException {
         try (BackupStorage storage = s3.open(BackedUpStore.BOUND, Map.of())) {
             Catalog catalog = Catalog.read(List.of(storage.root()), true, Progress.none());
-            long revision = new History(catalog, History.CURRENT).latest().revision();
+            long revision = new Ancestry(catalog, Ancestry.CURRENT).latest().revision();
             assertThat(catalog.problems()).isEmpty();
             return revision;
         }

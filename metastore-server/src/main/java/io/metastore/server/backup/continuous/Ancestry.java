@@ -14,7 +14,7 @@ import java.util.Set;
  * The part of a backup that a command may use: the current or named {@link Timeline}, and those that it was restored
  * from, each up to the restored point.
  */
-final class History {
+final class Ancestry {
     /** Stands for a timeline if the operator names none. */
     static final String CURRENT = "";
 
@@ -37,7 +37,7 @@ final class History {
     private final List<Part> parts = new ArrayList<>();
 
     /** @param timeline a number or an {@linkplain Timeline#id ID} */
-    History(Catalog catalog, String timeline) throws IOException {
+    Ancestry(Catalog catalog, String timeline) throws IOException {
         this.catalog = catalog;
         named = !timeline.equals(CURRENT);
         List<Timeline> candidates = named ? List.of(find(catalog, timeline)) : catalog.current();
@@ -92,7 +92,7 @@ final class History {
         return parts;
     }
 
-    /** Returns the last revision that this history shares with the span, a gapless run of backed-up entries. */
+    /** Returns the last revision that this ancestry shares with the span, a gapless run of backed-up entries. */
     long lastRevisionOf(Span span) {
         return parts.stream()
                 .filter(part -> part.timeline().spans().contains(span))

@@ -17,7 +17,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Compares a live cluster's keys with a backup, because a cluster that is created again with the same flags has the same ID. */
-public final class HistoryCheck {
+public final class SameClusterCheck {
     private static final int SAMPLE_KEYS = 100;
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
@@ -25,7 +25,7 @@ public final class HistoryCheck {
     private boolean matched;
     private @Nullable Key different;
 
-    HistoryCheck(CommandClient client) {
+    SameClusterCheck(CommandClient client) {
         this.client = client;
     }
 

@@ -13,14 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether a watch can resume on a member with another cluster ID or a lower revision. Not thread-safe. */
-final class HistoryCheck {
+final class ResumeCheck {
     private final Invoker invoker;
     /** All watches move together, so they share the request in flight. */
     private @Nullable CompletableFuture<StandbyStatusResponse> status;
 
     private long statusClusterId;
 
-    HistoryCheck(Invoker invoker) {
+    ResumeCheck(Invoker invoker) {
         this.invoker = invoker;
     }
 

@@ -3,7 +3,7 @@ package io.metastore.server.cluster;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.metastore.server.data.StartException;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.storage.internal.AtomicFile;
 import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
@@ -13,18 +13,18 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a member's {@link HistoryClaim}, as one line that ends with its CRC32C. The state is not enough: a crash can lose
+ * Stores a member's {@link ClusterIdentityClaim}, as one line that ends with its CRC32C. The state is not enough: a crash can lose
  * it, and the log is replayed only after the member has accepted a leader.
  */
-public record HistoryFile(Path file) {
+public record ClusterIdentityFile(Path file) {
     /** Null if there is no file. */
-    public @Nullable HistoryClaim read() throws StartException {
+    public @Nullable ClusterIdentityClaim read() throws StartException {
         if (!Files.exists(file)) {
             return null;
         }
         try {
             String text = Files.readString(file, US_ASCII);
-            HistoryClaim claim = HistoryClaim.decode(text.substring(0, Math.max(0, text.indexOf(' '))));
+            ClusterIdentityClaim claim = ClusterIdentityClaim.decode(text.substring(0, Math.max(0, text.indexOf(' '))));
             if (!text.equals(lineOf(claim))) {
                 throw new IOException("checksum mismatch");
             }
@@ -38,7 +38,7 @@ public record HistoryFile(Path file) {
     }
 
     /** Durably replaces the file, or deletes it for null. */
-    void write(@Nullable HistoryClaim claim) throws IOException {
+    void write(@Nullable ClusterIdentityClaim claim) throws IOException {
         if (claim == null) {
             if (Files.deleteIfExists(file)) {
                 Fsync.force(file.resolveSibling("."));
@@ -51,7 +51,7 @@ public record HistoryFile(Path file) {
         }
     }
 
-    private static String lineOf(HistoryClaim claim) {
+    private static String lineOf(ClusterIdentityClaim claim) {
         CRC32C crc = new CRC32C();
         crc.update(claim.encode().getBytes(US_ASCII));
         return claim.encode() + " " + Long.toHexString(crc.getValue()) + "\n";

@@ -7,7 +7,7 @@ import io.metastore.raft.RaftNode;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
-import io.metastore.server.peer.HistoryClaim;
+import io.metastore.server.peer.ClusterIdentityClaim;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
@@ -28,31 +28,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the cluster's history a random identity through the log, and keeps this member's {@link HistoryClaim} and its
+ * Gives the cluster's history a random identity through the log, and keeps this member's {@link ClusterIdentityClaim} and its
  * file in step with it. Thread-safe.
  */
-public final class HistoryKeeper {
+public final class ClusterIdentityKeeper {
     public static final Duration INTERVAL = Duration.ofMillis(100);
-    private static final Logger LOG = LoggerFactory.getLogger(HistoryKeeper.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterIdentityKeeper.class);
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
     /** A new history has its identity in the first entry with commands. Only entries of failed elections precede it. */
     private static final int SCANNED_ENTRIES = 64;
 
-    private final HistoryFile file;
+    private final ClusterIdentityFile file;
     private final StateMachine state;
     private final long self;
     private final boolean founder;
 
     /** The claim of this start, to which {@link #claim} returns if its log is truncated. */
-    private final @Nullable HistoryClaim initial;
+    private final @Nullable ClusterIdentityClaim initial;
 
     private final @Nullable History forced;
-    private volatile @Nullable HistoryClaim claim;
+    private volatile @Nullable ClusterIdentityClaim claim;
     private volatile boolean caughtUp;
 
     /** The content of the file. Written under this object's lock. */
-    private volatile @Nullable HistoryClaim stored;
+    private volatile @Nullable ClusterIdentityClaim stored;
 
     /** Confined to the worker's jobs. */
     private String loggedFailure = "";
@@ -63,9 +63,9 @@ public final class HistoryKeeper {
      * @param restored whether this is the first start after a restore
      * @param forces whether this start forces a new cluster, which begins a history of its own
      */
-    public HistoryKeeper(DataDirectory data, StateMachine state, Bootstrap bootstrap, boolean restored, boolean forces)
+    public ClusterIdentityKeeper(DataDirectory data, StateMachine state, Bootstrap bootstrap, boolean restored, boolean forces)
             throws StartException {
-        this.file = new HistoryFile(data.history());
+        this.file = new ClusterIdentityFile(data.history());
         this.state = state;
         this.self = bootstrap.identity().memberId();
         this.founder = !bootstrap.founders().isEmpty();
@@ -73,15 +73,15 @@ public final class HistoryKeeper {
         // Below level 4 the file can be stale, because an older release may have run here.
         boolean marked = data.isFounded() && Identity.levelOf(data) >= FeatureLevel.HISTORY_IDENTITY;
         if (begins) {
-            initial = HistoryClaim.pending(0);
+            initial = ClusterIdentityClaim.pending(0);
         } else if (marked) {
             initial = file.read();
         } else {
-            initial = restored ? HistoryClaim.pending(state.store().currentRevision()) : null;
+            initial = restored ? ClusterIdentityClaim.pending(state.store().currentRevision()) : null;
         }
         stored = marked && !begins ? initial : null;
         forced = forces && (marked || restored) ? successor() : null;
-        claim = forced == null ? initial : new HistoryClaim(forced, true);
+        claim = forced == null ? initial : new ClusterIdentityClaim(forced, true);
     }
 
     private History successor() {
@@ -91,18 +91,18 @@ public final class HistoryKeeper {
         }
         // The time also exceeds the generation of an entry that is not applied yet.
         return newHistory(Math.max(known.getGeneration() + 1, Instant.now().getEpochSecond()), 0).toBuilder()
-                .setForcedFrom(HistoryClaim.firstId(known))
+                .setForcedFrom(ClusterIdentityClaim.firstId(known))
                 .build();
     }
 
     /** Null below feature level 4. */
-    public @Nullable HistoryClaim claim() {
+    public @Nullable ClusterIdentityClaim claim() {
         return claim;
     }
 
     /** Whether this is an initial member that has received nothing from its cluster. */
     public boolean isEmptyFounder() {
-        HistoryClaim now = claim;
+        ClusterIdentityClaim now = claim;
         return founder
                 && now != null
                 && now.isEmpty()
@@ -125,7 +125,7 @@ public final class HistoryKeeper {
     /** The commands to add to a member's first entries. The log decides between the proposals of several members. */
     public List<Command> foundingCommands() {
         MemberStore members = state.members();
-        HistoryClaim now = claim;
+        ClusterIdentityClaim now = claim;
         if (now == null || now.committed() || members.isJoining(self) || !lacksIdentity()) {
             return List.of();
         }
@@ -170,7 +170,7 @@ public final class HistoryKeeper {
             adopt(committedClaim(), replica);
             return;
         }
-        HistoryClaim first = initial;
+        ClusterIdentityClaim first = initial;
         if (first == null || !isPending()) {
             return;
         }
@@ -180,17 +180,17 @@ public final class HistoryKeeper {
         }
         Optional<History> applied = levels().history();
         if (applied.isPresent()) {
-            adopt(new HistoryClaim(applied.get(), true), replica);
+            adopt(new ClusterIdentityClaim(applied.get(), true), replica);
         } else {
             present(
                     firstInLog(replica)
-                            .map(logged -> new HistoryClaim(logged, false))
+                            .map(logged -> new ClusterIdentityClaim(logged, false))
                             .orElse(first),
                     replica);
         }
     }
 
-    private void adopt(@Nullable HistoryClaim next, Replica replica) throws IOException {
+    private void adopt(@Nullable ClusterIdentityClaim next, Replica replica) throws IOException {
         if (!Objects.equals(stored, next)) {
             file.write(next);
             stored = next;
@@ -203,7 +203,7 @@ public final class HistoryKeeper {
         present(next, replica);
     }
 
-    private void present(@Nullable HistoryClaim next, Replica replica) {
+    private void present(@Nullable ClusterIdentityClaim next, Replica replica) {
         if (!Objects.equals(claim, next)) {
             claim = next;
             replica.peers().historyChanged();
@@ -241,19 +241,19 @@ public final class HistoryKeeper {
     }
 
     /** A directory that admits an older release makes no claim, because that release would not maintain it. */
-    private @Nullable HistoryClaim committedClaim() {
+    private @Nullable ClusterIdentityClaim committedClaim() {
         Levels levels = levels();
         boolean marked = levels.profile(self)
                 .filter(own -> own.getDirectoryLevel() < FeatureLevel.HISTORY_IDENTITY)
                 .isEmpty();
         return levels.history()
                 .filter(history -> marked)
-                .map(history -> new HistoryClaim(history, true))
+                .map(history -> new ClusterIdentityClaim(history, true))
                 .orElse(null);
     }
 
     private boolean isPending() {
-        HistoryClaim now = claim;
+        ClusterIdentityClaim now = claim;
         return now != null && !now.committed();
     }
 

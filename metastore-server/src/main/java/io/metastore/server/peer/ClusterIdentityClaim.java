@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param history until it is committed, the identity is that of an entry in the member's log, or 0
  * @param committed false from a member's first start until it has stored the committed identity
  */
-public record HistoryClaim(History history, boolean committed) {
+public record ClusterIdentityClaim(History history, boolean committed) {
     /** How far a member can trust a peer. */
     enum Relation {
         SAME,
@@ -20,12 +20,12 @@ public record HistoryClaim(History history, boolean committed) {
     }
 
     /** The claim of a member that starts without data, or with a snapshot of this revision. */
-    public static HistoryClaim pending(long restoredRevision) {
-        return new HistoryClaim(
+    public static ClusterIdentityClaim pending(long restoredRevision) {
+        return new ClusterIdentityClaim(
                 History.newBuilder().setRestoredRevision(restoredRevision).build(), false);
     }
 
-    static Relation relation(@Nullable HistoryClaim own, @Nullable HistoryClaim peer) {
+    static Relation relation(@Nullable ClusterIdentityClaim own, @Nullable ClusterIdentityClaim peer) {
         if (own == null || peer == null) {
             return Relation.SAME;
         }
@@ -44,7 +44,7 @@ public record HistoryClaim(History history, boolean committed) {
     }
 
     /** Whether this is the other's history, or was forced from it. Its member list then applies to the other too. */
-    public boolean continues(HistoryClaim other) {
+    public boolean continues(ClusterIdentityClaim other) {
         return committed
                 && other.committed
                 && firstId(history) == firstId(other.history)
@@ -78,12 +78,12 @@ public record HistoryClaim(History history, boolean committed) {
     }
 
     /** Reverses {@link #encode}, or throws {@link IllegalArgumentException}. */
-    public static HistoryClaim decode(String text) {
+    public static ClusterIdentityClaim decode(String text) {
         String[] fields = text.split(",", -1);
         if (fields.length != 5 || !(fields[0].equals("committed") || fields[0].equals("pending"))) {
             throw new IllegalArgumentException("malformed history identity");
         }
-        return new HistoryClaim(
+        return new ClusterIdentityClaim(
                 History.newBuilder()
                         .setId(Long.parseUnsignedLong(fields[1], 16))
                         .setGeneration(Long.parseLong(fields[2]))

@@ -21,6 +21,15 @@ import java.util.concurrent.atomic.AtomicLong;
  * compaction hides and erases the bridge.
  *
  * <p>A first seed is applied as it arrives and can resume, because the standby serves nothing yet. A later one is atomic.
+ *
+ * <p>For example, the standby is at revision 10, and the source is compacted to 50, so the bridge is revision 49:
+ *
+ * <pre>{@code
+ * at the source             in its snapshot   bridge
+ * put x@8, delete x@20      nothing           delete x
+ * put y@30, delete y@50     delete y@50       put y
+ * put z@40                  put z@40          none
+ * }</pre>
  */
 final class Seed {
     private final MvccStore store;

@@ -13,6 +13,10 @@ import java.util.function.Function;
 /**
  * Numbers and pipelines the Raft commands (steps) with which a standby copies its source cluster. A step that does not
  * take effect fails the replication session. Thread-safe.
+ *
+ * <p>Members apply a copied step only if it directly follows the last one of the same session. If step 7 is lost, step 8
+ * changes nothing although it commits, so the copy has no hole. The same holds for the late steps of a deposed leader, once
+ * the next session has attached.
  */
 final class StepLog {
     /** The target size of a step. */

@@ -23,6 +23,14 @@ import org.slf4j.LoggerFactory;
 /**
  * One attempt at a planned promotion. A full comparison precedes the fence. The revisions after it are checked as
  * they are applied, by a count of the keys, and by a hash after the promotion.
+ *
+ * <pre>{@code
+ * compare, catch up --> raise the fence --> drain, check --> commit the promotion --> seal the fence
+ *                       |<------------ neither cluster accepts writes ----------->|
+ * }</pre>
+ *
+ * <p>After a failure, the fence is lifted only once a no-op has committed in the same term without a promotion before it.
+ * Otherwise a promotion could still commit, and both clusters would accept writes.
  */
 final class Switchover {
     private static final Logger LOG = LoggerFactory.getLogger(Switchover.class);

@@ -13,6 +13,18 @@ import java.util.function.Consumer;
 /**
  * Makes every state transition and cursor move of one event loop's watchers, and indexes the synced ones.
  * {@code docs/internals/watches.md} draws the states. Confined to the event loop.
+ *
+ * <p>A watcher receives each revision once, because one task both moves its cursor and compares it with this loop's
+ * {@link #revision}:
+ *
+ * <pre>{@code
+ * loop  cursor  state    step
+ *  20     12    READING  a watch from 12 is created; catch-up reads 12 to 20
+ *  22     12    READING  live batches 21 and 22 pass it by, and stay in RecentBatches
+ *  22     21    READING  the delivery is queued; 21 and 22 come from RecentBatches
+ *  22     23    SYNCED   the cursor has passed the loop, so batch 23 arrives live
+ *  25     25    WAITING  the outbox rejects 25; the watcher reads it again when the client has made space
+ * }</pre>
  */
 final class WatcherStates {
     private final WatchHistory history;

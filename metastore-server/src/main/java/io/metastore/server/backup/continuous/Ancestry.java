@@ -13,6 +13,13 @@ import java.util.Set;
 /**
  * The part of a backup that a command may use: the current or named {@link Timeline}, and those that it was restored
  * from, each up to the restored point.
+ *
+ * <pre>{@code
+ * timeline 1   1 ------ 60 ------ 100    abandoned after 60
+ * timeline 2             +-- 61 -- 80    restored from revision 60; current
+ * }</pre>
+ *
+ * <p>Revision 50 comes from timeline 1, and revision 70 from timeline 2. Revision 90 needs {@code --timeline=1}.
  */
 final class Ancestry {
     /** Stands for a timeline if the operator names none. */

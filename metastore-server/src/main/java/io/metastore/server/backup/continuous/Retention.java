@@ -14,7 +14,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Deletes the files of one member that no point after a cutoff time needs. */
+/**
+ * Deletes the files of one member that no point after a cutoff time needs.
+ *
+ * <p>With snapshots at 1:00, 2:00 and 3:00 and a cutoff of 2:30, the one of 2:00 and the increments after it stay, because
+ * a restore to 2:30 replays them. The older files are deleted only if those that replace them are intact.
+ */
 final class Retention {
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 

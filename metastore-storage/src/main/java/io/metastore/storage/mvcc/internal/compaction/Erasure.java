@@ -19,6 +19,13 @@ import java.util.List;
  * that runs {@link Compactor}.
  * <p>Progress is stored with every slice, so that after a crash nothing is counted as released
  * twice.
+ *
+ * <pre>{@code
+ * history        put a@2   put b@3   put a@4   delete a@6
+ * compact to 5   erased    kept      kept      kept         a read at 5 needs b@3 and a@4
+ * compact to 6             kept      erased    kept         a watch from 6 needs the tombstone
+ * compact to 7             kept                erased
+ * }</pre>
  */
 public final class Erasure {
     /** A compaction from one compact revision (-1: none) to the next. */

@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Recent key creations and deletions, used to roll current counts back to a recent revision.
  * Guarded by {@link KeyCounts}.
+ *
+ * <p>With 10 keys now, and +1 at revisions 6 and 7, the count at revision 5 is 8. Once the delta of revision 6 is dropped,
+ * the {@link #floor} is 6, and the ring can no longer give the count at 5.
  */
 public final class RecentDeltas {
     /** A key may be as long as a request. */

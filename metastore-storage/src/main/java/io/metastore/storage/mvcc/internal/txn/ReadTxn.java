@@ -22,6 +22,16 @@ import org.jspecify.annotations.Nullable;
  * and a reader takes the published revision first. The records that it finds are therefore never stale, and a newer one
  * links to the record that it supersedes. Only compaction and restore remove records, and both announce it first, so a
  * result is correct if the transaction {@linkplain #isValid is valid} afterwards.
+ *
+ * <pre>{@code
+ * reader                             other threads
+ * takes the published revision, 5
+ *                                    write a@6, then publish 6
+ * finds a@6, follows it to a@4
+ *                                    publish the compact revision 6, then erase a@4
+ * misses a@4
+ * is not valid (6 > 5): runs again
+ * }</pre>
  */
 public final class ReadTxn {
     /** A read without side effects, because it may run several times. */

@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * <p>Key changes need no undo data, because each history record names the one it supersedes. For all other rows, each
  * chunk has one undo record: a sequence of bucket name, key and previous value, each with its length (-1: no value).
  * Guarded by the store's write lock.
+ *
+ * <p>For example, revision 9 is published, and a crash follows two chunks of revision 10. The marker holds (9, 2), so
+ * {@link #rollBack} undoes the history above 9, newest first, and then applies undo records 1 and 0.
  */
 final class Staging {
     private static final Logger LOG = LoggerFactory.getLogger(Staging.class);

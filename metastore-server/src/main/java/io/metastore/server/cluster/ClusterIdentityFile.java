@@ -45,10 +45,7 @@ public record ClusterIdentityFile(Path file) {
             }
             return;
         }
-        try (AtomicFile out = new AtomicFile(file)) {
-            out.writeAll(lineOf(claim).getBytes(US_ASCII));
-            out.commit();
-        }
+        AtomicFile.replace(file, lineOf(claim).getBytes(US_ASCII));
     }
 
     private static String lineOf(ClusterIdentityClaim claim) {

@@ -95,10 +95,7 @@ final class PeerUrlFile {
         ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES + body.length)
                 .putInt(checksum(ByteBuffer.wrap(body)))
                 .put(body);
-        try (AtomicFile out = new AtomicFile(file)) {
-            out.writeAll(bytes.array());
-            out.commit();
-        }
+        AtomicFile.replace(file, bytes.array());
     }
 
     private static int checksum(ByteBuffer bytes) {

@@ -374,10 +374,7 @@ public final class DataDirectory implements AutoCloseable {
             return;
         }
         if (set) {
-            try (AtomicFile out = new AtomicFile(forceFile())) {
-                out.writeAll(placeOf(peerUrls));
-                out.commit();
-            }
+            AtomicFile.replace(forceFile(), placeOf(peerUrls));
         }
         Fsync.force(member);
     }

@@ -99,10 +99,7 @@ public record Identity(long clusterId, long memberId) {
         Path file = directory.identityFile();
         try {
             EtcdGuard.install(directory.root());
-            try (AtomicFile out = new AtomicFile(file)) {
-                out.writeAll(text.getBytes(UTF_8));
-                out.commit();
-            }
+            AtomicFile.replace(file, text.getBytes(UTF_8));
         } catch (IOException failure) {
             throw new StartException("cannot write identity file %s: %s".formatted(file, failure), failure);
         }

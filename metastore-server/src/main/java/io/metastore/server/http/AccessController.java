@@ -1,7 +1,5 @@
 package io.metastore.server.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
@@ -88,7 +86,7 @@ final class AccessController extends ChannelDuplexHandler {
                 && !isHttp2Stream(context.channel())
                 && request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
             FullHttpResponse refusal =
-                    text(HttpResponseStatus.BAD_REQUEST, "400 Bad Request: missing required Host header");
+                    RequestHandler.text(HttpResponseStatus.BAD_REQUEST, RequestHandler.PLAIN, "400 Bad Request: missing required Host header");
             HttpUtil.setKeepAlive(refusal, false);
             return refusal;
         }
@@ -97,12 +95,12 @@ final class AccessController extends ChannelDuplexHandler {
         }
         String path = pathOf(request.uri());
         if (!isWellFormed(path)) {
-            return text(HttpResponseStatus.BAD_REQUEST, "400 Bad Request");
+            return RequestHandler.text(HttpResponseStatus.BAD_REQUEST, RequestHandler.PLAIN, "400 Bad Request");
         }
         String name = nameOf(host == null ? "" : host);
         if (!isSecured(context.channel()) && !allows(hosts, name)) {
-            FullHttpResponse refusal = text(
-                    HttpResponseStatus.MISDIRECTED_REQUEST,
+            FullHttpResponse refusal = RequestHandler.text(
+                    HttpResponseStatus.MISDIRECTED_REQUEST, RequestHandler.PLAIN,
                     UNKNOWN_HOST.formatted('"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
             refusal.headers().set("X-Content-Type-Options", "nosniff");
             return refusal;
@@ -113,7 +111,7 @@ final class AccessController extends ChannelDuplexHandler {
             return new DefaultFullHttpResponse(request.protocolVersion(), HttpResponseStatus.OK, Unpooled.EMPTY_BUFFER);
         }
         if (cors && !origins.permits(request.headers(), isSecured(context.channel()))) {
-            return text(HttpResponseStatus.FORBIDDEN, "403 Forbidden: the request's Origin is not listed in --cors\n");
+            return RequestHandler.text(HttpResponseStatus.FORBIDDEN, RequestHandler.PLAIN, "403 Forbidden: the request's Origin is not listed in --cors\n");
         }
         String clean = CleanPath.of(path);
         return clean.equals(path)
@@ -155,8 +153,8 @@ final class AccessController extends ChannelDuplexHandler {
                 .replace(">", "&gt;")
                 .replace("\"", "&#34;")
                 .replace("'", "&#39;");
-        FullHttpResponse response = text(
-                HttpResponseStatus.TEMPORARY_REDIRECT,
+        FullHttpResponse response = RequestHandler.text(
+                HttpResponseStatus.TEMPORARY_REDIRECT, RequestHandler.PLAIN,
                 page ? "<a href=\"%s\">Temporary Redirect</a>.\n\n".formatted(link) : "");
         response.headers().set(HttpHeaderNames.LOCATION, target);
         if (page) {
@@ -181,13 +179,6 @@ final class AccessController extends ChannelDuplexHandler {
             return host;
         }
         return bracketed ? host.substring(1, end) : host.substring(0, colon);
-    }
-
-    private static FullHttpResponse text(HttpResponseStatus status, String body) {
-        FullHttpResponse response =
-                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.copiedBuffer(body, UTF_8));
-        response.headers().set(HttpHeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8");
-        return response;
     }
 
     private void send(ChannelHandlerContext context, HttpRequest request, FullHttpResponse response) {

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 @Sharable
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
-    private static final String PLAIN = "text/plain; charset=utf-8";
+    static final String PLAIN = "text/plain; charset=utf-8";
 
     private final Health health;
     private final Supplier<CompletableFuture<String>> metrics;
@@ -217,7 +217,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
         return response;
     }
 
-    private static FullHttpResponse text(HttpResponseStatus status, @Nullable String contentType, String body) {
+    static FullHttpResponse text(HttpResponseStatus status, @Nullable String contentType, String body) {
         FullHttpResponse response =
                 new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.copiedBuffer(body, UTF_8));
         if (contentType != null) {
@@ -226,7 +226,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
         return response;
     }
 
-    private void send(ChannelHandlerContext context, boolean keepAlive, FullHttpResponse response) {
+    static void send(ChannelHandlerContext context, boolean keepAlive, FullHttpResponse response) {
         HttpUtil.setContentLength(response, response.content().readableBytes());
         HttpUtil.setKeepAlive(response, keepAlive);
         var written = context.writeAndFlush(response);

@@ -1,23 +1,15 @@
 package io.metastore.server.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.metastore.server.transport.ProtocolDetector;
 import io.metastore.server.transport.ServingFailures;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
-import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpUtil;
-import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
@@ -54,14 +46,11 @@ public final class WaitingEndpoint extends SimpleChannelInboundHandler<HttpReque
     @Override
     protected void channelRead0(ChannelHandlerContext context, HttpRequest request) {
         boolean liveness = LIVENESS.matcher(request.uri()).matches();
-        FullHttpResponse response = new DefaultFullHttpResponse(
-                HttpVersion.HTTP_1_1,
+        FullHttpResponse response = RequestHandler.text(
                 liveness ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
-                Unpooled.copiedBuffer(liveness ? "ok\n" : "waiting to found or join a cluster; see the log\n", UTF_8));
-        response.headers().set(HttpHeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8");
-        HttpUtil.setContentLength(response, response.content().readableBytes());
-        HttpUtil.setKeepAlive(response, false);
-        context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
+                RequestHandler.PLAIN,
+                liveness ? "ok\n" : "waiting to found or join a cluster; see the log\n");
+        RequestHandler.send(context, false, response);
     }
 
     @Override

@@ -29,6 +29,14 @@ public final class AtomicFile implements Closeable {
                 temporary, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE);
     }
 
+    /** Durably replaces a file that has one writer. */
+    public static void replace(Path file, byte[] content) throws IOException {
+        try (AtomicFile out = new AtomicFile(file)) {
+            out.writeAll(content);
+            out.commit();
+        }
+    }
+
     public FileChannel channel() {
         return channel;
     }

@@ -1,16 +1,59 @@
 package io.metastore.raft;
 
+import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
-import io.metastore.raft.internal.node.NodeParts;
+import com.alipay.sofa.jraft.entity.EnumOutter;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.error.RaftError;
+import io.metastore.raft.internal.node.ApplyLoop;
+import io.metastore.raft.internal.node.DiskStallWatchdog;
+import io.metastore.raft.internal.node.Followers;
+import io.metastore.raft.internal.node.JraftServices;
+import io.metastore.raft.internal.node.JraftSettings;
+import io.metastore.raft.internal.node.LogStatus;
 import io.metastore.raft.internal.node.ProposalClosure;
+import io.metastore.raft.internal.node.QuorumRounds;
+import io.metastore.raft.internal.node.Reconfiguration;
+import io.metastore.raft.internal.node.StartChecks;
+import io.metastore.raft.internal.rpc.LeaderCheck;
+import io.metastore.raft.internal.rpc.MemberNodeOptions;
+import io.metastore.raft.internal.rpc.PeerCallMeter;
+import io.metastore.raft.internal.rpc.PeerRequests;
+import io.metastore.raft.internal.runtime.ApplyLag;
+import io.metastore.raft.internal.runtime.FatalErrors;
+import io.metastore.raft.internal.runtime.NodeStatus;
 import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.runtime.RaftThreads;
+import io.metastore.raft.internal.snapshot.ReplayPrefetcher;
+import io.metastore.raft.internal.snapshot.SnapshotCheck;
+import io.metastore.raft.internal.snapshot.SnapshotFiles;
+import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
+import io.metastore.raft.internal.snapshot.SnapshotTaker;
+import io.metastore.raft.internal.snapshot.SnapshotTrigger;
+import io.metastore.raft.internal.storage.AppliedMark;
 import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.storage.ElectionLog;
+import io.metastore.raft.internal.storage.JraftLogStorage;
 import io.metastore.raft.internal.storage.Vote;
+import io.metastore.raft.internal.storage.VoteStorage;
+import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
+import io.metastore.raft.internal.workaround.ElectionTiming;
+import io.metastore.raft.internal.workaround.FastFailover;
+import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftGlobals;
 import io.metastore.raft.internal.workaround.JraftSignal;
 import io.metastore.raft.internal.workaround.LeaderAppender;
+import io.metastore.raft.internal.workaround.LogTruncator;
+import io.metastore.raft.internal.workaround.MissingReplicatorWatchdog;
+import io.metastore.raft.internal.workaround.PatchedNode;
+import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import io.metastore.raft.internal.workaround.SnapshotReplacement;
+import io.metastore.raft.internal.workaround.StalledReplicatorWatchdog;
+import io.metastore.raft.log.LogOptions;
 import io.metastore.raft.log.LogScan;
+import io.metastore.raft.log.SegmentedLog;
+import io.metastore.raft.shared.internal.EntryTooLarge;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -18,23 +61,67 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One member of a Raft group: proposals, linearizable reads, snapshots and configuration changes. All methods may be
  * called from any thread; only {@link #start}, {@link #truncateLog}, {@link #readCommitted} and {@link #close} block.
  */
 public final class RaftNode implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
+
     static {
         JraftGlobals.initialize();
         JraftSignal.leaveAlone();
     }
 
-    private final NodeParts parts;
+    private static final long CLOSE_SECONDS = 30;
+    private static final int FIRST_SEGMENT_BYTES = 8 << 20;
+    /** Election timeouts for which a leader tolerates a stalled log write. */
+    private static final int DISK_STALL_TIMEOUTS = 4;
+
+    private final RaftConfig config;
+    private final ReplicatedStateMachine machine;
+    private final RaftObserver observer;
+    private final FatalErrors fatal;
+    private final PeerId self;
+    private final PeerProgress progress = new PeerProgress();
+    private final DirectoryLock directoryLock;
+    private final SegmentedLog segments;
+    private final AppliedMark appliedMark;
+    private final ElectionLog electionLog;
+    private final LeaderCheck leaderCheck;
+    private final LongSupplier currentTerm;
+    private final JraftLogStorage logStorage;
+    private final RaftThreads threads;
+    private final NodeStatus nodeStatus;
+    private final PeerRequests peerRequests;
+    private final AutoCloseable listening;
+    private final PatchedNode node;
+    private final ElectionTiming elections;
+    private final FastFailover failover;
+    private final Reconfiguration reconfiguration;
+    private final ReadBarrier reads;
+    private final SnapshotTaker snapshotTaker;
+    private final SnapshotTrigger snapshots;
+    private final SnapshotRefresh snapshotRefresh;
+    private final SnapshotFiles snapshotFiles;
+    private final LogTruncator logTruncator;
+    private final Followers followers;
+    private final LogStatus logStatus;
+    private final ApplyLag lag;
+    private final CommitIndexBroadcaster commitBroadcaster;
+    private final LeaderAppender appender;
     private final AtomicLong inFlightBytes = new AtomicLong();
+    private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
     /**
      * Starts a member.
@@ -69,7 +156,38 @@ public final class RaftNode implements AutoCloseable {
             RaftObserver observer,
             @Nullable LogScan scan)
             throws RaftStartException {
-        return new RaftNode(NodeParts.start(config, machine, handler, observer, scan));
+        DirectoryLock lock = null;
+        SegmentedLog segments = null;
+        try {
+            Directories.create(config.dir());
+            lock = DirectoryLock.acquire(config.dir());
+            if (NodeManager.getInstance().get(config.group(), PeerIds.of(config.memberId())) != null) {
+                throw new RaftStartException("member " + Long.toHexString(config.memberId()) + " of " + config.group()
+                        + " already runs in this JVM; start a copy of its data directory in another JVM");
+            }
+            StartChecks checks = StartChecks.read(config.dir(), machine);
+            LogOptions options = new LogOptions(
+                    config.segmentBytes(),
+                    Math.min(config.segmentBytes(), FIRST_SEGMENT_BYTES),
+                    config.fsync(),
+                    observer,
+                    Directories.highWaterMark(config.dir()));
+            segments = SegmentedLog.open(Directories.log(config.dir()), options, checks.hasHistory(), scan);
+            checks.run(segments);
+            int largest = segments.largestEntryAfter(Math.max(machine.appliedIndex(), checks.snapshotIndex()));
+            if (!machine.canReplay(largest)) {
+                throw new EntryTooLarge(largest);
+            }
+            RaftNode started = new RaftNode(config, machine, handler, lock, segments, checks, observer);
+            started.init();
+            return started;
+        } catch (IOException e) {
+            release(segments, lock);
+            throw new RaftStartException(String.valueOf(e.getMessage()), e);
+        } catch (RaftStartException | RuntimeException e) {
+            release(segments, lock);
+            throw e;
+        }
     }
 
     /**
@@ -86,8 +204,166 @@ public final class RaftNode implements AutoCloseable {
         JraftGlobals.loadMessages();
     }
 
-    private RaftNode(NodeParts parts) {
-        this.parts = parts;
+    private RaftNode(
+            RaftConfig config,
+            ReplicatedStateMachine machine,
+            FatalHandler handler,
+            DirectoryLock directoryLock,
+            SegmentedLog segments,
+            StartChecks checks,
+            RaftObserver observer)
+            throws IOException {
+        this.config = config;
+        this.observer = observer;
+        this.machine = machine;
+        this.directoryLock = directoryLock;
+        this.segments = segments;
+        fatal = new FatalErrors(handler, this::failed);
+        self = PeerIds.of(config.memberId());
+        threads = new RaftThreads(config.memberId(), fatal);
+        appliedMark = new AppliedMark(Directories.appliedMark(config.dir()), segments, threads::soonOnSnapshotThread);
+        logStorage = new JraftLogStorage(segments, self, appliedMark::last, fatal);
+        nodeStatus = new NodeStatus(fatal, logStorage::isSoleVoter);
+        node = new PatchedNode(config.group(), self);
+        long storedTerm = checks.term(); // requests can arrive before jraft has read it
+        currentTerm = () -> Math.max(storedTerm, node.currentTerm());
+        appliedMark.applied(machine.appliedIndex(), machine.appliedTerm(), storedTerm);
+        electionLog =
+                new ElectionLog(Directories.elections(config.dir()), threads::soonOnSnapshotThread, node::lastEntry);
+        leaderCheck = new LeaderCheck(appliedMark::last, electionLog, currentTerm, fatal);
+        elections = new ElectionTiming(node);
+        reconfiguration = new Reconfiguration(node, nodeStatus, config.memberId());
+        QuorumRounds rounds = new QuorumRounds(
+                node,
+                config.group(),
+                nodeStatus,
+                threads.node(),
+                config.transport().eventLoop().orElse(threads.timer()));
+        reads = new ReadBarrier(
+                rounds,
+                threads.timer(),
+                config.readTimeout().toNanos(),
+                config.electionTimeout().toNanos());
+        commitBroadcaster = CommitIndexBroadcaster.of(node);
+        appender = new LeaderAppender(node, threads.node(), commitBroadcaster::broadcast);
+        snapshotFiles = new SnapshotFiles(
+                Directories.snapshot(config.dir()),
+                config.fsync(),
+                machine,
+                threads.snapshot(),
+                threads.names().factory("raft-download"),
+                fatal,
+                observer);
+        var snapshotLimiter = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
+        followers = new Followers(config, node, nodeStatus, progress, segments, snapshotFiles, snapshotLimiter);
+        logTruncator = new LogTruncator(node, segments, config.segmentBytes() / 2, followers::isReplicated);
+        lag = new ApplyLag(machine.appliedIndex(), System.nanoTime());
+        logStatus = new LogStatus(node, nodeStatus, segments, lag);
+        snapshotTaker = new SnapshotTaker(node, machine, nodeStatus, fatal);
+        long snapshotIndex = checks.snapshotIndex();
+        snapshots = new SnapshotTrigger(
+                threads.snapshot(),
+                snapshotTaker::take,
+                config.snapshotEveryEntries(),
+                config.snapshotEveryBytes(),
+                followers::isAnyRecovering,
+                followers::retainsLog,
+                Math.max(0, machine.appliedIndex() - snapshotIndex),
+                segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
+        snapshotRefresh = new SnapshotRefresh(followers::isSnapshotOutdated, snapshots::request, System::nanoTime);
+        failover = new FastFailover(node, threads.node(), config.heartbeatInterval());
+        peerRequests = new PeerRequests(
+                node,
+                leaderCheck,
+                config.transport().hasOwnThreads(),
+                failover,
+                reads::forgetConfirmation,
+                threads.names(),
+                snapshotLimiter,
+                threads.timer(),
+                observer,
+                lag);
+        listening = config.transport().listen(config.memberId(), peerRequests);
+    }
+
+    private void init() throws RaftStartException {
+        var prefetcher = new ReplayPrefetcher(
+                segments,
+                machine::prefetch,
+                machine::needsPrefetch,
+                threads.names().factory("raft-prefetch"),
+                System::nanoTime);
+        ApplyLoop applyLoop =
+                new ApplyLoop(machine, snapshotFiles, segments, prefetcher, config.memberId(), fatal, new Applied());
+        PeerCallMeter meter =
+                new PeerCallMeter(observer, config.heartbeatInterval().toNanos(), System::nanoTime);
+        VoteStorage vote =
+                new VoteStorage(Directories.meta(config.dir()), config.fsync(), fatal, elections::aroundWrite);
+        Runnable takeSnapshot = () -> {
+            var unused = snapshots.request();
+        };
+        SnapshotCheck check = new SnapshotCheck(
+                Directories.snapshot(config.dir()), snapshotTaker.remedy(takeSnapshot, reconfiguration::handOver));
+        InstallSnapshotBackoff snapshotBackoff =
+                new InstallSnapshotBackoff(threads.timer(), () -> threads.onSnapshotThread(check));
+        MemberNodeOptions options = JraftSettings.nodeOptions(
+                config,
+                new JraftServices(logStorage, vote, snapshotFiles),
+                applyLoop,
+                new MemberNodeOptions.Rpc(config.memberId(), config.transport(), progress, meter, snapshotBackoff, snapshotRefresh, commitBroadcaster, node::isAnyReplicatorBusy, leaderCheck::encode));
+        options.setAppendEntriesExecutors(threads.senders());
+        boolean initialized;
+        try {
+            NodeManager.getInstance().addAddress(self.getEndpoint());
+            initialized = node.init(options);
+            if (initialized) {
+                node.onApplied(reads::applied);
+                node.onApplied(index -> {
+                    lag.applied(index);
+                    lag.committed(node.lastQuorumIndex(), System.nanoTime());
+                });
+                config.transport().eventLoop().ifPresent(node::scheduleHeartbeatsOn);
+                everyElectionTimeout(new StalledReplicatorWatchdog(node, threads::onSnapshotThread));
+            }
+        } catch (RuntimeException e) {
+            fatal.report("raft cannot start", e);
+            initialized = false;
+        }
+        if (!initialized || fatal.hasFailed()) {
+            Throwable cause = fatal.cause();
+            close();
+            String failureReason = cause == null ? "the reason is in the log" : String.valueOf(cause.getMessage());
+            RaftStartException failure =
+                    new RaftStartException("raft cannot start in %s: %s".formatted(config.dir(), failureReason));
+            if (cause != null) {
+                failure.initCause(cause);
+            }
+            throw failure;
+        }
+        long diskTimeoutNanos = DISK_STALL_TIMEOUTS * config.electionTimeout().toNanos();
+        everyElectionTimeout(new DiskStallWatchdog(
+                node, nodeStatus, segments, diskTimeoutNanos, reconfiguration::handOver, threads::onOwnThread));
+        everyElectionTimeout(
+                new MissingReplicatorWatchdog(node, progress, reconfiguration::handOver, threads::onSnapshotThread));
+        everyElectionTimeout(() -> followers.checkRetention(threads::onSnapshotThread));
+        var unused = threads.node()
+                .scheduleWithFixedDelay(
+                        elections::repeatVoteRequests,
+                        config.electionTimeout().toNanos(),
+                        config.electionTimeout().toNanos(),
+                        TimeUnit.NANOSECONDS);
+        failover.start();
+        fatal.started();
+    }
+
+    private void everyElectionTimeout(Runnable check) {
+        long timeout = config.electionTimeout().toNanos();
+        var unused = threads.timer().scheduleWithFixedDelay(check, timeout, timeout, TimeUnit.NANOSECONDS);
+    }
+
+    private static void release(@Nullable SegmentedLog segments, @Nullable DirectoryLock lock) {
+        closeQuietly("log", segments);
+        closeQuietly("lock", lock);
     }
 
     // ---- operations
@@ -102,24 +378,24 @@ public final class RaftNode implements AutoCloseable {
         if (bytes == 0) {
             throw new IllegalArgumentException("an entry must have content");
         }
-        if (parts.nodeStatus.hasStopped()) {
+        if (nodeStatus.hasStopped()) {
             proposal.failed(new RaftException.Refused(RaftException.Reason.STOPPED, "the member has stopped"));
             return;
         }
-        if (!parts.nodeStatus.leadership().self()) {
+        if (!nodeStatus.leadership().self()) {
             proposal.failed(
                     new RaftException.Refused(RaftException.Reason.NOT_LEADER, "this member is not the leader"));
             return;
         }
         long inFlight = inFlightBytes.addAndGet(bytes);
-        if (inFlight > parts.config.maxInFlightBytes() && inFlight != bytes) {
+        if (inFlight > config.maxInFlightBytes() && inFlight != bytes) {
             inFlightBytes.addAndGet(-bytes);
             proposal.failed(new RaftException.Refused(RaftException.Reason.BUSY, "too many requests"));
             return;
         }
         ProposalClosure closure = new ProposalClosure(proposal, bytes, inFlightBytes);
         try {
-            parts.appender.append(new LeaderAppender.Append(data, proposal.expectedTerm(), closure, closure::fail));
+            appender.append(new LeaderAppender.Append(data, proposal.expectedTerm(), closure, closure::fail));
         } catch (RuntimeException e) {
             closure.fail(new RaftException.OutcomeUnknown("the member is stopping", e));
         }
@@ -127,12 +403,12 @@ public final class RaftNode implements AutoCloseable {
 
     /** The barrier for linearizable reads. */
     public ReadBarrier reads() {
-        return parts.reads;
+        return reads;
     }
 
     /** Takes a snapshot of the applied state; completes when it is durable. */
     public CompletableFuture<Void> snapshotNow() {
-        return parts.snapshots.request();
+        return snapshots.request();
     }
 
     /**
@@ -143,18 +419,18 @@ public final class RaftNode implements AutoCloseable {
      */
     public CompletableFuture<Void> replaceSnapshot(Runnable proposeNoOp) throws InterruptedException {
         SnapshotReplacement.prepare(
-                this::appliedIndex, proposeNoOp, leadership().hasLeader() ? parts.config.readTimeout() : Duration.ZERO);
-        return parts.snapshots.request();
+                this::appliedIndex, proposeNoOp, leadership().hasLeader() ? config.readTimeout() : Duration.ZERO);
+        return snapshots.request();
     }
 
     /** The total size of the latest snapshot's files; 0 if there is none. */
     public long snapshotBytes() {
-        return parts.snapshotFiles.newestBytes();
+        return snapshotFiles.newestBytes();
     }
 
     /** Whether this member is receiving a snapshot, whose files take space beside its state until they replace it. */
     public boolean isReceivingSnapshot() {
-        return parts.snapshotFiles.isReceiving();
+        return snapshotFiles.isReceiving();
     }
 
     /**
@@ -162,12 +438,12 @@ public final class RaftNode implements AutoCloseable {
      * and the follower would have to start over.
      */
     public boolean isFollowerRecovering() {
-        return parts.followers.isAnyRecovering();
+        return followers.isAnyRecovering();
     }
 
     /** See {@link Followers#retainsLog}. */
     boolean retainsLog() {
-        return parts.followers.retainsLog();
+        return followers.retainsLog();
     }
 
     /**
@@ -175,19 +451,19 @@ public final class RaftNode implements AutoCloseable {
      * Blocks.
      */
     public void truncateLog() throws IOException, InterruptedException {
-        parts.logTruncator.truncate(parts.snapshotFiles.newestIndex());
+        logTruncator.truncate(snapshotFiles.newestIndex());
     }
 
     // ---- membership
 
     /** The latest configuration in the local log; empty until a joining member receives one. */
     public RaftMembers members() {
-        return parts.reconfiguration.members();
+        return reconfiguration.members();
     }
 
     /** Whether {@code member} is a voter in the latest configuration, and that configuration is final and committed. */
     public boolean isCommittedVoter(long member) {
-        ConfigurationEntry latest = parts.node.latestConfiguration();
+        ConfigurationEntry latest = node.latestConfiguration();
         return latest.isStable()
                 && latest.contains(PeerIds.of(member))
                 && latest.getId().getIndex() <= committedIndex();
@@ -200,10 +476,10 @@ public final class RaftNode implements AutoCloseable {
      * most one voter.
      */
     public CompletableFuture<Void> changeMembers(RaftMembers members) {
-        if (leadership().self() && members.learners().stream().anyMatch(id -> !parts.followers.isConnected(id))) {
-            var unused = parts.snapshotRefresh.refresh(); // while the new member starts
+        if (leadership().self() && members.learners().stream().anyMatch(id -> !followers.isConnected(id))) {
+            var unused = snapshotRefresh.refresh(); // while the new member starts
         }
-        return parts.reconfiguration.change(members);
+        return reconfiguration.change(members);
     }
 
     /**
@@ -213,7 +489,7 @@ public final class RaftNode implements AutoCloseable {
      * @throws RaftException.Refused if this member is not the leader or the target is not eligible
      */
     public void transferLeadership(long member) throws RaftException.Refused {
-        parts.reconfiguration.transferLeadership(member);
+        reconfiguration.transferLeadership(member);
     }
 
     /**
@@ -221,12 +497,12 @@ public final class RaftNode implements AutoCloseable {
      * receiving a snapshot because the entries it needs are compacted.
      */
     public OptionalLong lastLogIndexOf(long member) {
-        return parts.followers.lastLogIndexOf(member);
+        return followers.lastLogIndexOf(member);
     }
 
     /** Whether this member is the only voter, and so a quorum by itself. */
     public boolean isSoleVoter() {
-        return parts.logStorage.isSoleVoter();
+        return logStorage.isSoleVoter();
     }
 
     /**
@@ -235,29 +511,29 @@ public final class RaftNode implements AutoCloseable {
      */
     public boolean isNeeded(long member) {
         boolean singleVoter = isSoleVoter();
-        if (member == parts.config.memberId() && singleVoter) {
+        if (member == config.memberId() && singleVoter) {
             return false;
         }
         // Every entry in the sole voter's log is committed.
         long committed = singleVoter ? Long.MAX_VALUE : committedIndex();
-        return parts.nodeStatus.leadership().leaderMemberId() == member
-                || parts.logStorage.isInUse(PeerIds.of(member), committed)
+        return nodeStatus.leadership().leaderMemberId() == member
+                || logStorage.isInUse(PeerIds.of(member), committed)
                 || members().contains(member);
     }
 
     // ---- status
 
     public Leadership leadership() {
-        return parts.nodeStatus.leadership();
+        return nodeStatus.leadership();
     }
 
     /** Like {@link #leadership}, but includes an election that a busy apply thread has not reported yet. */
     public Leadership latestLeadership() {
         Leadership reported = leadership();
-        Leadership elected = parts.node.election();
+        Leadership elected = node.election();
         boolean newer =
                 elected.term() > reported.term() || (elected.term() == reported.term() && !reported.hasLeader());
-        return newer && !parts.nodeStatus.hasStopped() ? elected : reported;
+        return newer && !nodeStatus.hasStopped() ? elected : reported;
     }
 
     /**
@@ -267,14 +543,7 @@ public final class RaftNode implements AutoCloseable {
      * @return the commit index; empty unless this member is the leader and has committed an entry of its term
      */
     public OptionalLong readCommitted(long afterIndex, ObjLongConsumer<ByteBuffer> visitor) {
-        OptionalLong committed = parts.node.leaderCommitIndex();
-        for (long index = afterIndex + 1; index <= committed.orElse(0); index++) {
-            ByteBuffer data = parts.node.dataAt(index);
-            if (data != null) {
-                visitor.accept(data, index);
-            }
-        }
-        return committed;
+        return logStatus.readCommitted(afterIndex, visitor);
     }
 
     /**
@@ -283,32 +552,25 @@ public final class RaftNode implements AutoCloseable {
      * @return empty if the entry was truncated
      */
     public Optional<CommittedEntry> readEntry(long index) {
-        return Optional.ofNullable(parts.node.entryAt(index))
-                .map(entry -> new CommittedEntry(
-                        index,
-                        entry.getId().getTerm(),
-                        entry.getData() == null
-                                ? ByteBuffer.allocate(0)
-                                : entry.getData().duplicate(),
-                        null));
+        return logStatus.readEntry(index);
     }
 
     /** Completes when a leader is known and, if it is this member, ready. Fails if the member stops first. */
     public CompletableFuture<Void> awaitReady() {
-        return parts.ready.copy();
+        return ready.copy();
     }
 
     /** The commit index. Once the member has failed or stopped, all index getters return the last applied index. */
     public long committedIndex() {
-        return whileActive(parts.node::commitIndex);
+        return logStatus.committedIndex();
     }
 
     public long appliedIndex() {
-        return whileActive(() -> parts.node.getLastAppliedLogIndex());
+        return logStatus.appliedIndex();
     }
 
     public long lastLogIndex() {
-        return whileActive(() -> parts.node.getLastLogIndex());
+        return logStatus.lastLogIndex();
     }
 
     /**
@@ -316,14 +578,12 @@ public final class RaftNode implements AutoCloseable {
      * indexes with a lock that it holds for appends and elections, so this checks the last log index first.
      */
     public boolean isBehind(long entries) {
-        return parts.segments.durableIndex() - parts.nodeStatus.applied() > entries && committedIndex() - appliedIndex() > entries;
+        return logStatus.isBehind(entries);
     }
 
     /** For how long this member has known of a committed entry that it has not applied. Does not block. */
     public Duration applyLag() {
-        long now = System.nanoTime();
-        parts.lag.committed(parts.node.lastQuorumIndex(), now); // no peer tells the leader
-        return Duration.ofNanos(parts.lag.nanos(now));
+        return logStatus.applyLag();
     }
 
     /**
@@ -331,21 +591,95 @@ public final class RaftNode implements AutoCloseable {
      * and for its own. Does not block.
      */
     public Duration applyBacklog() {
-        long writeNanos = Math.max(parts.segments.writingNanos(), parts.segments.lastWriteNanos());
-        return Duration.ofNanos(Math.max(0, applyLag().toNanos() - 2 * writeNanos));
+        return logStatus.applyBacklog();
     }
 
-    private long whileActive(LongSupplier index) {
-        try {
-            return index.getAsLong();
-        } catch (IllegalStateException notActive) {
-            return parts.nodeStatus.applied();
+    // ---- events
+
+    /** On the apply thread. */
+    private final class Applied implements ApplyLoop.Listener {
+
+        @Override
+        public void applied(long index, int entries, long bytes) {
+            appliedMark.applied(machine.appliedIndex(), machine.appliedTerm(), currentTerm.getAsLong());
+            nodeStatus.applied(index);
+            lag.applied(index);
+            reads.applied(index);
+            snapshots.applied(entries, bytes);
         }
+
+        @Override
+        public void leadershipChanged(Leadership now) {
+            nodeStatus.learn(now);
+            machine.leadershipChanged(now);
+            if (now.hasLeader()) {
+                elections.leaderKnown();
+                reads.leaderChanged();
+                ready.complete(null);
+            }
+            if (now.ready()) {
+                // Records the new term in the state machine, which does not see configuration entries.
+                appender.append(
+                        new LeaderAppender.Append(ByteBuffer.allocate(0), now.term(), status -> {}, rejection -> {}));
+            }
+        }
+    }
+
+    private void failed() {
+        nodeStatus.stepDown();
+        reads.close();
+        ready.completeExceptionally(new RaftException.Refused(RaftException.Reason.STOPPED, "the member has failed"));
+        // On another thread, because jraft may hold locks here. The node steps down and stays inactive.
+        var error = new com.alipay.sofa.jraft.error.RaftException(
+                EnumOutter.ErrorType.ERROR_TYPE_STATE_MACHINE, RaftError.ESTATEMACHINE, "the member has failed");
+        threads.onOwnThread(() -> node.onError(error));
     }
 
     /** Stops the member and waits for its threads, with a timeout. */
     @Override
     public void close() {
-        parts.close();
+        if (!nodeStatus.beginClosing()) {
+            return;
+        }
+        fatal.closing();
+        reads.close();
+        nodeStatus.stepDown();
+        ready.completeExceptionally(new RaftException.Refused(RaftException.Reason.STOPPED, "the member has stopped"));
+        shutdownNode();
+        closeQuietly("transport", listening);
+        peerRequests.close();
+        threads.close();
+        appliedMark.flush();
+        electionLog.flush();
+        if (closeQuietly("log", segments)) {
+            closeQuietly("lock", directoryLock);
+        } // otherwise keep the files locked: a write may still be in flight
+    }
+
+    private void shutdownNode() {
+        CountDownLatch down = new CountDownLatch(1);
+        node.shutdown(status -> down.countDown());
+        try {
+            if (!down.await(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+                log.error("raft did not stop in {} s", CLOSE_SECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        NodeManager.getInstance().removeAddress(self.getEndpoint());
+    }
+
+    /** Returns whether the resource is now closed. */
+    private static boolean closeQuietly(String resourceName, @Nullable AutoCloseable closeable) {
+        if (closeable == null) {
+            return true;
+        }
+        try {
+            closeable.close();
+            return true;
+        } catch (Exception e) {
+            log.warn("cannot close {}", resourceName, e);
+            return false;
+        }
     }
 }

@@ -1,5 +1,8 @@
 package io.metastore.server.http;
 
+import static io.metastore.server.http.RequestHandler.PLAIN;
+import static io.metastore.server.http.RequestHandler.text;
+
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
@@ -86,7 +89,7 @@ final class AccessController extends ChannelDuplexHandler {
                 && !isHttp2Stream(context.channel())
                 && request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
             FullHttpResponse refusal =
-                    RequestHandler.text(HttpResponseStatus.BAD_REQUEST, RequestHandler.PLAIN, "400 Bad Request: missing required Host header");
+                    text(HttpResponseStatus.BAD_REQUEST, PLAIN, "400 Bad Request: missing required Host header");
             HttpUtil.setKeepAlive(refusal, false);
             return refusal;
         }
@@ -95,12 +98,12 @@ final class AccessController extends ChannelDuplexHandler {
         }
         String path = pathOf(request.uri());
         if (!isWellFormed(path)) {
-            return RequestHandler.text(HttpResponseStatus.BAD_REQUEST, RequestHandler.PLAIN, "400 Bad Request");
+            return text(HttpResponseStatus.BAD_REQUEST, PLAIN, "400 Bad Request");
         }
         String name = nameOf(host == null ? "" : host);
         if (!isSecured(context.channel()) && !allows(hosts, name)) {
-            FullHttpResponse refusal = RequestHandler.text(
-                    HttpResponseStatus.MISDIRECTED_REQUEST, RequestHandler.PLAIN,
+            FullHttpResponse refusal = text(
+                    HttpResponseStatus.MISDIRECTED_REQUEST, PLAIN,
                     UNKNOWN_HOST.formatted('"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
             refusal.headers().set("X-Content-Type-Options", "nosniff");
             return refusal;
@@ -111,7 +114,7 @@ final class AccessController extends ChannelDuplexHandler {
             return new DefaultFullHttpResponse(request.protocolVersion(), HttpResponseStatus.OK, Unpooled.EMPTY_BUFFER);
         }
         if (cors && !origins.permits(request.headers(), isSecured(context.channel()))) {
-            return RequestHandler.text(HttpResponseStatus.FORBIDDEN, RequestHandler.PLAIN, "403 Forbidden: the request's Origin is not listed in --cors\n");
+            return text(HttpResponseStatus.FORBIDDEN, PLAIN, "403 Forbidden: the request's Origin is not listed in --cors\n");
         }
         String clean = CleanPath.of(path);
         return clean.equals(path)
@@ -153,8 +156,8 @@ final class AccessController extends ChannelDuplexHandler {
                 .replace(">", "&gt;")
                 .replace("\"", "&#34;")
                 .replace("'", "&#39;");
-        FullHttpResponse response = RequestHandler.text(
-                HttpResponseStatus.TEMPORARY_REDIRECT, RequestHandler.PLAIN,
+        FullHttpResponse response = text(
+                HttpResponseStatus.TEMPORARY_REDIRECT, PLAIN,
                 page ? "<a href=\"%s\">Temporary Redirect</a>.\n\n".formatted(link) : "");
         response.headers().set(HttpHeaderNames.LOCATION, target);
         if (page) {

@@ -32,7 +32,7 @@ public final class Followers {
     private final SnapshotRateLimiter snapshotLimiter;
     private final LogRetention retention;
 
-    Followers(RaftConfig config, PatchedNode node, NodeStatus nodeStatus, PeerProgress progress, SegmentedLog segments, SnapshotFiles snapshotFiles, SnapshotRateLimiter snapshotLimiter) {
+    public Followers(RaftConfig config, PatchedNode node, NodeStatus nodeStatus, PeerProgress progress, SegmentedLog segments, SnapshotFiles snapshotFiles, SnapshotRateLimiter snapshotLimiter) {
         this.config = config;
         this.node = node;
         this.nodeStatus = nodeStatus;
@@ -67,20 +67,20 @@ public final class Followers {
     }
 
     /** A recovering follower needs the current snapshot to resume its download, and the entries after it. */
-    boolean isSnapshotOutdated() {
+    public boolean isSnapshotOutdated() {
         long index = snapshotFiles.newestIndex();
         long maxBytes = config.snapshotEveryBytes() / OUTDATED_SNAPSHOT_DIVISOR;
         return index > 0 && maxBytes > 0 && segments.bytesAfter(index) > maxBytes && !isAnyRecovering();
     }
 
-    boolean isReplicated(long index) {
+    public boolean isReplicated(long index) {
         return !nodeStatus.leadership().self()
                 || (!isAnyRecovering()
                         && peers().allMatch(member -> lastLogIndexOf(member).orElse(index) >= index));
     }
 
     /** Called once per election timeout. The executor may block on the disk. */
-    void checkRetention(Executor executor) {
+    public void checkRetention(Executor executor) {
         if (snapshotFiles.newestBytes() >= LogRetention.MIN_SNAPSHOT_BYTES && nodeStatus.leadership().self()) {
             executor.execute(this::updateRetention);
         } else {

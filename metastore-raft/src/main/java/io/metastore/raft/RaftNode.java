@@ -310,7 +310,16 @@ public final class RaftNode implements AutoCloseable {
                 config,
                 new JraftServices(logStorage, vote, snapshotFiles),
                 applyLoop,
-                new MemberNodeOptions.Rpc(config.memberId(), config.transport(), progress, meter, snapshotBackoff, snapshotRefresh, commitBroadcaster, node::isAnyReplicatorBusy, leaderCheck::encode));
+                new MemberNodeOptions.Rpc(
+                        config.memberId(),
+                        config.transport(),
+                        progress,
+                        meter,
+                        snapshotBackoff,
+                        snapshotRefresh,
+                        commitBroadcaster,
+                        node::isAnyReplicatorBusy,
+                        leaderCheck::encode));
         options.setAppendEntriesExecutors(threads.senders());
         boolean initialized;
         try {

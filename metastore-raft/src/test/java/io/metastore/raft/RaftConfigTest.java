@@ -29,7 +29,8 @@ class RaftConfigTest {
                 new StateMachineAdapter() {
                     @Override
                     public void onApply(com.alipay.sofa.jraft.Iterator entries) {}
-                }, null);
+                },
+                null);
     }
 
     @Test

@@ -13,7 +13,8 @@ public final class Completions {
     private Completions() {}
 
     /** Starts a call for each target without waiting. The results have the order of the targets. */
-    public static <T, R> CompletableFuture<Map<T, R>> callAll(Collection<T> targets, Function<T, CompletableFuture<R>> call) {
+    public static <T, R> CompletableFuture<Map<T, R>> callAll(
+            Collection<T> targets, Function<T, CompletableFuture<R>> call) {
         Map<T, CompletableFuture<R>> calls = new LinkedHashMap<>();
         targets.forEach(target -> calls.put(target, call.apply(target)));
         return CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new))

@@ -90,7 +90,8 @@ final class ClientServerFactory {
     }
 
     /** Builds the services. Does not block and needs no leader. */
-    ClientServers prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry, Standby standby) {
+    ClientServers prepare(
+            ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry, Standby standby) {
         MemoryBudget memory = MemoryBudget.of(config);
         startAccounting(memory, expiry);
         SchedulerLanes lanes = SchedulerLanes.of(memory, threads);
@@ -169,7 +170,8 @@ final class ClientServerFactory {
                 urgentReaders.newClient(),
                 () -> Standby.isIncomplete(state) ? Optional.of(EtcdError.STANDBY_NOT_SEEDED) : Optional.empty());
         bindMetrics(hub, health);
-        GrpcServer.Front front = new HttpFrontFactory(config, replica, auth.access(), background.leases(), threads, instrumentation.metrics())
+        GrpcServer.Front front = new HttpFrontFactory(
+                        config, replica, auth.access(), background.leases(), threads, instrumentation.metrics())
                 .build(listeners, lanes, health, loopback, account, traffic);
         GrpcServer.Settings settings = settings(listeners, memory, inProcessName);
         return new ClientServers(listeners, settings, services, waiting, front, loopback, outlook, closer);

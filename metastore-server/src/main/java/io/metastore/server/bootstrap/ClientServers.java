@@ -14,7 +14,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** A member's client services, which are built but do not listen yet. */
-record ClientServers(ClientListeners listeners, GrpcServer.Settings settings, List<ServerServiceDefinition> services, WaitingCalls waiting, GrpcServer.Front front, ManagedChannel loopback, LeaderOutlook outlook, Closer closer) {
+record ClientServers(
+        ClientListeners listeners,
+        GrpcServer.Settings settings,
+        List<ServerServiceDefinition> services,
+        WaitingCalls waiting,
+        GrpcServer.Front front,
+        ManagedChannel loopback,
+        LeaderOutlook outlook,
+        Closer closer) {
     private static final long GATEWAY_WARMUP_DELAY_SECONDS = 1;
 
     /** Opens the metrics listeners. They need no leader, so liveness probes pass while the member waits for peers. */
@@ -25,7 +33,8 @@ record ClientServers(ClientListeners listeners, GrpcServer.Settings settings, Li
     }
 
     /** Opens the client listeners. */
-    RunningMember serve(ServerConfig config, Replica replica, MemberThreads threads, BooleanSupplier failed) throws IOException {
+    RunningMember serve(ServerConfig config, Replica replica, MemberThreads threads, BooleanSupplier failed)
+            throws IOException {
         GrpcServer grpc = closer.register(GrpcServer.start(settings, services, waiting, front, failed));
         grpc.drainWhile(() -> !failed.getAsBoolean() && outlook.hasOrAwaitsLeader(), config.requestTimeout());
         if (config.http().gateway() && !listeners.clients().listeners().isEmpty()) {

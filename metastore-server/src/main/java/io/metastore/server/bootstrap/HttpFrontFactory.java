@@ -21,11 +21,23 @@ import io.metastore.storage.mvcc.PrefixReader;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the HTTP side of a member's listeners: probes, metrics, the JSON gateway, statistics and the console. */
-record HttpFrontFactory(ServerConfig config, Replica replica, Access access, LeaderLeases leases, MemberThreads threads, Metrics metrics) {
+record HttpFrontFactory(
+        ServerConfig config,
+        Replica replica,
+        Access access,
+        LeaderLeases leases,
+        MemberThreads threads,
+        Metrics metrics) {
     private static final int SCRAPE_QUEUE = 10_000;
     private static final int CONSOLE_QUEUE = 256;
 
-    GrpcServer.Front build(ClientListeners listeners, SchedulerLanes lanes, Health health, Channel loopback, MemoryAccount account, @Nullable Traffic traffic) {
+    GrpcServer.Front build(
+            ClientListeners listeners,
+            SchedulerLanes lanes,
+            Health health,
+            Channel loopback,
+            MemoryAccount account,
+            @Nullable Traffic traffic) {
         Scrapes scrapes = new Scrapes(metrics, threads.pool("scrape", 1, SCRAPE_QUEUE));
         Gateway gateway =
                 new Gateway(loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), account);

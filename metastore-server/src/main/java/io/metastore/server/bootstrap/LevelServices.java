@@ -42,7 +42,7 @@ final class LevelServices {
     private final StateMachine state;
     private final LevelKeeper keeper;
     private final CapacityCheck capacity;
-    
+
     // A tick and the worker's job never overlap.
     private int loggedLevel;
     private String loggedFailure = "";

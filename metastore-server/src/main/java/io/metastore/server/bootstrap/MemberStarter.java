@@ -245,9 +245,11 @@ final class MemberStarter {
         LevelServices levels = new LevelServices(config, data, storage.engine(), replica);
         awaitReady(data, replica, peers, auth);
         publisher(replica)
-                .bootstrap(cluster.effective().founders(), peers.clusterIdentity().foundingCommands());
+                .bootstrap(
+                        cluster.effective().founders(), peers.clusterIdentity().foundingCommands());
         List<Command> profile = new ArrayList<>(levels.admit());
-        profile.addAll(peers.clusterIdentity().foundingCommands()); // after the profile, which sets the level that they need
+        profile.addAll(
+                peers.clusterIdentity().foundingCommands()); // after the profile, which sets the level that they need
         publish(replica, config.advertiseClientUrls(), profile);
         peers.clusterIdentity().caughtUp(replica);
         caughtUp.complete(null);
@@ -368,7 +370,10 @@ final class MemberStarter {
                 storage.data(), cluster.configured(), catchUpGuard.inFrontOf(peers.network(), state, memberId));
         if (cluster.forced()) {
             ForcedCluster.force(
-                    raftConfig, state.members(), applier, peers.clusterIdentity().forcingCommands());
+                    raftConfig,
+                    state.members(),
+                    applier,
+                    peers.clusterIdentity().forcingCommands());
             StopMark.clear(storage.data());
         }
         storage.data().noteForce(config.forceNewCluster(), config.advertisePeerUrls());
@@ -424,7 +429,8 @@ final class MemberStarter {
         GuardedWorker exitWorker = threads.worker("other-cluster");
         threads.repeat(ExitWatch.INTERVAL, () -> peers.exits().tick(replica, dialer, exitWorker));
         GuardedWorker identityWorker = threads.worker("history");
-        threads.repeat(ClusterIdentityKeeper.INTERVAL, () -> peers.clusterIdentity().tick(replica, identityWorker));
+        threads.repeat(
+                ClusterIdentityKeeper.INTERVAL, () -> peers.clusterIdentity().tick(replica, identityWorker));
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(
                         () -> state.appliedIndex() + state.store().operations().ranges(),

@@ -63,7 +63,8 @@ public final class ClusterIdentityKeeper {
      * @param restored whether this is the first start after a restore
      * @param forces whether this start forces a new cluster, which begins a history of its own
      */
-    public ClusterIdentityKeeper(DataDirectory data, StateMachine state, Bootstrap bootstrap, boolean restored, boolean forces)
+    public ClusterIdentityKeeper(
+            DataDirectory data, StateMachine state, Bootstrap bootstrap, boolean restored, boolean forces)
             throws StartException {
         this.file = new ClusterIdentityFile(data.history());
         this.state = state;

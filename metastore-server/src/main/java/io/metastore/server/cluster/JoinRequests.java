@@ -63,7 +63,8 @@ public final class JoinRequests {
             joined = refused("the leader is adding another member");
         } else {
             // The read confirms the quorum, and that the member list is current.
-            joined = CompletableFuture.completedFuture(now.replica.raft().reads()).thenComposeAsync(ReadGate::passed, now.worker)
+            joined = CompletableFuture.completedFuture(now.replica.raft().reads())
+                    .thenComposeAsync(ReadGate::passed, now.worker)
                     .thenComposeAsync(done -> join(now, Member.fromProto(request.getJoin()), verified), now.worker)
                     .whenComplete((id, failure) -> busy.set(false));
         }

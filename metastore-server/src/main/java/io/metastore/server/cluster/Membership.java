@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * it to be safe. Thread-safe.
  */
 public final class Membership {
-    private static final PeerMethod<MemberQuery, Body> PROMOTE = new PeerMethod<>("MemberPromote", Codec.of(MemberQuery.parser()), Codec.EMPTY);
+    private static final PeerMethod<MemberQuery, Body> PROMOTE =
+            new PeerMethod<>("MemberPromote", Codec.of(MemberQuery.parser()), Codec.EMPTY);
     /** A learner must have this much of the leader's log (etcd: server.go, readyPercentThreshold). */
     private static final double READY = 0.9;
 

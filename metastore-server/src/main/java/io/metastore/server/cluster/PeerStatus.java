@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Exchanges status reports between members on demand. Every member responds, so that any one can run the console. */
 public final class PeerStatus {
-    private static final PeerMethod<Body, Report> STATUS = PeerMethod.poll("Status", new Codec<>(Report::encode, Report::decode));
+    private static final PeerMethod<Body, Report> STATUS =
+            PeerMethod.poll("Status", new Codec<>(Report::encode, Report::decode));
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /**
@@ -108,7 +109,8 @@ public final class PeerStatus {
 
     /** Like {@link #of}, for a peer. */
     public static CompletableFuture<Optional<Report>> request(PeerNetwork peers, long member, Duration timeout) {
-        return STATUS.call(peers, member, Body.NONE, timeout).thenApply(Optional::of)
+        return STATUS.call(peers, member, Body.NONE, timeout)
+                .thenApply(Optional::of)
                 .exceptionally(failure -> Optional.empty());
     }
 

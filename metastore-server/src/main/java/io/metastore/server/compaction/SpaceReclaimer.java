@@ -53,7 +53,8 @@ public final class SpaceReclaimer {
 
     // Confined to the worker's jobs.
     private long notBeforeNanos;
-    private final Backoff backoff = new Backoff(INTERVAL, MAX_BACKOFF, pause -> pause.multipliedBy(2).plus(INTERVAL));
+    private final Backoff backoff =
+            new Backoff(INTERVAL, MAX_BACKOFF, pause -> pause.multipliedBy(2).plus(INTERVAL));
 
     public SpaceReclaimer(Store store, Executor executor, LongSupplier nanoTime) {
         this.store = store;

@@ -63,7 +63,9 @@ final class OverviewQuery {
         long committed = replica.raft().committedIndex();
         return Completions.callAll(replica.state().members().members(), member -> peers.of(member.id()))
                 .thenCompose(reports -> scrapes.text()
-                        .thenApplyAsync(scrape -> overview(viewer, rows(reports, committed), RequestTotals.of(scrape)), executor));
+                        .thenApplyAsync(
+                                scrape -> overview(viewer, rows(reports, committed), RequestTotals.of(scrape)),
+                                executor));
     }
 
     private List<MemberRow> rows(Map<Member, Optional<PeerStatus.Report>> reports, long committed) {

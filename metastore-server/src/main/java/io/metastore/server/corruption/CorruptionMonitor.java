@@ -98,18 +98,20 @@ public final class CorruptionMonitor {
     }
 
     private CompletableFuture<Void> judgeStates(KvHash before, List<PeerHash> peerHashes) {
-        return ReadGate.passed(raft.reads()).thenCompose(all -> againIfUnchanged(before)).thenAccept(after -> {
-            Verdict verdict = Verdict.ofStates(self, before, after, peerHashes);
-            LOG.info(
-                    "finished peer corruption check revision={} complete={} accused={}",
-                    before.hashRevision(),
-                    verdict.complete(),
-                    verdict.accused().size());
-            if (!verdict.complete()) {
-                logIncomplete("states", before, peerHashes);
-            }
-            reportCorruption(verdict, before, peerHashes);
-        });
+        return ReadGate.passed(raft.reads())
+                .thenCompose(all -> againIfUnchanged(before))
+                .thenAccept(after -> {
+                    Verdict verdict = Verdict.ofStates(self, before, after, peerHashes);
+                    LOG.info(
+                            "finished peer corruption check revision={} complete={} accused={}",
+                            before.hashRevision(),
+                            verdict.complete(),
+                            verdict.accused().size());
+                    if (!verdict.complete()) {
+                        logIncomplete("states", before, peerHashes);
+                    }
+                    reportCorruption(verdict, before, peerHashes);
+                });
     }
 
     /** A hash of other revisions would be compared with nothing, so only the revisions are read then. */

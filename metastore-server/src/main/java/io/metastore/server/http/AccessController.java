@@ -103,7 +103,8 @@ final class AccessController extends ChannelDuplexHandler {
         String name = nameOf(host == null ? "" : host);
         if (!isSecured(context.channel()) && !allows(hosts, name)) {
             FullHttpResponse refusal = text(
-                    HttpResponseStatus.MISDIRECTED_REQUEST, PLAIN,
+                    HttpResponseStatus.MISDIRECTED_REQUEST,
+                    PLAIN,
                     UNKNOWN_HOST.formatted('"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
             refusal.headers().set("X-Content-Type-Options", "nosniff");
             return refusal;
@@ -114,7 +115,10 @@ final class AccessController extends ChannelDuplexHandler {
             return new DefaultFullHttpResponse(request.protocolVersion(), HttpResponseStatus.OK, Unpooled.EMPTY_BUFFER);
         }
         if (cors && !origins.permits(request.headers(), isSecured(context.channel()))) {
-            return text(HttpResponseStatus.FORBIDDEN, PLAIN, "403 Forbidden: the request's Origin is not listed in --cors\n");
+            return text(
+                    HttpResponseStatus.FORBIDDEN,
+                    PLAIN,
+                    "403 Forbidden: the request's Origin is not listed in --cors\n");
         }
         String clean = CleanPath.of(path);
         return clean.equals(path)
@@ -157,7 +161,8 @@ final class AccessController extends ChannelDuplexHandler {
                 .replace("\"", "&#34;")
                 .replace("'", "&#39;");
         FullHttpResponse response = text(
-                HttpResponseStatus.TEMPORARY_REDIRECT, PLAIN,
+                HttpResponseStatus.TEMPORARY_REDIRECT,
+                PLAIN,
                 page ? "<a href=\"%s\">Temporary Redirect</a>.\n\n".formatted(link) : "");
         response.headers().set(HttpHeaderNames.LOCATION, target);
         if (page) {

@@ -26,10 +26,11 @@ public final class LeaderLeases implements LeaseAuthority {
     public LeaderLeases(LeaseKeeper keeper, RaftNode raft, LeaderCalls leader, Duration timeout) {
         this.raft = raft;
         this.timeout = timeout;
-        renewals = leader.register(
-                new PeerMethod<>("LeaseRenew", QUERY, TIMES), query -> keeper.renew(query.getId()).thenApply(ttl -> encode(new LeaseTime(ttl, 0))));
+        renewals = leader.register(new PeerMethod<>("LeaseRenew", QUERY, TIMES), query -> keeper.renew(query.getId())
+                .thenApply(ttl -> encode(new LeaseTime(ttl, 0))));
         queries = leader.register(
-                new PeerMethod<>("LeaseTimeToLive", QUERY, TIMES), query -> keeper.timeToLive(query.getId()).thenApply(LeaderLeases::encode));
+                new PeerMethod<>("LeaseTimeToLive", QUERY, TIMES),
+                query -> keeper.timeToLive(query.getId()).thenApply(LeaderLeases::encode));
     }
 
     @Override
@@ -40,7 +41,8 @@ public final class LeaderLeases implements LeaseAuthority {
     /** The attached keys are read on this member, which first has to apply everything that the leader had applied. */
     @Override
     public CompletableFuture<LeaseTime> timeToLive(long id) {
-        return call(queries, id).thenCompose(time -> ReadGate.passed(raft.reads()).thenApply(applied -> time));
+        return call(queries, id)
+                .thenCompose(time -> ReadGate.passed(raft.reads()).thenApply(applied -> time));
     }
 
     private CompletableFuture<LeaseTime> call(LeaderCalls.Method<LeaseQuery, LeaseTimes> method, long id) {

@@ -269,7 +269,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
 
     private void announced(long from, byte[] body, Reply reply) {
         histories.announced(
-                from, body.length == 0 ? null : ClusterIdentityClaim.decode(new String(body, StandardCharsets.US_ASCII)));
+                from,
+                body.length == 0 ? null : ClusterIdentityClaim.decode(new String(body, StandardCharsets.US_ASCII)));
         reply.answered(Frame.EMPTY);
         listener.compareHistories();
     }

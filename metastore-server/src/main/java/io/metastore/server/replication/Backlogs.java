@@ -37,7 +37,9 @@ public final class Backlogs implements WritePacer.Cluster {
 
     /** Starts responding to the polls of peers. */
     public static void serve(RaftNode raft, PeerNetwork peers) {
-        APPLY_LAG.serve(peers, none -> CompletableFuture.completedFuture(raft.applyBacklog().toNanos()));
+        APPLY_LAG.serve(
+                peers,
+                none -> CompletableFuture.completedFuture(raft.applyBacklog().toNanos()));
     }
 
     @Override

@@ -90,7 +90,8 @@ public final class LeaderCalls {
                         Refusal.LEADER_CALLS.refuse().exception());
             }
             long nanos = System.nanoTime();
-            Call call = new Call(this, type.request().encoder().apply(request), nanos + timeout.toNanos(), requester, onRepeat);
+            Call call = new Call(
+                    this, type.request().encoder().apply(request), nanos + timeout.toNanos(), requester, onRepeat);
             call.advance(leadership.get(), nanos);
             if (!call.response.isDone()) {
                 pending.add(call);

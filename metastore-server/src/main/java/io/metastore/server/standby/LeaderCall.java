@@ -16,7 +16,8 @@ import java.util.function.Function;
  * block.
  */
 record LeaderCall<Q, R>(Replica replica, PeerMethod<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
-    static <Q, R> LeaderCall<Q, R> register(Replica replica, PeerMethod<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
+    static <Q, R> LeaderCall<Q, R> register(
+            Replica replica, PeerMethod<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
         method.serve(replica.peers(), handler);
         return new LeaderCall<>(replica, method, handler);
     }
@@ -32,9 +33,10 @@ record LeaderCall<Q, R>(Replica replica, PeerMethod<Q, R> method, Function<Q, Co
                 ? method.handle(body, handler).orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
                 : replica.peers().call(leadership.leaderMemberId(), method.name(), body, timeout);
         return response.exceptionally(failure -> {
-            throw Status.UNAVAILABLE
-                    .withDescription("no response from the standby's leader: " + failure)
-                    .asRuntimeException();
-        }).thenApply(method.response().decoder());
+                    throw Status.UNAVAILABLE
+                            .withDescription("no response from the standby's leader: " + failure)
+                            .asRuntimeException();
+                })
+                .thenApply(method.response().decoder());
     }
 }

@@ -136,6 +136,9 @@ final class Pages {
     }
 
     static List<KeyValue> decode(ResponseBody body) {
-        return Codec.of(RangeResponse.parser()).decoder().apply(body.toByteArray()).getKvsList();
+        return Codec.of(RangeResponse.parser())
+                .decoder()
+                .apply(body.toByteArray())
+                .getKvsList();
     }
 }

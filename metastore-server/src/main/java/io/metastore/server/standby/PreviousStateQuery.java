@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
 /** Collects the {@link PreviousStates} of all members, since any of them may have led during a seed. Thread-safe. */
 final class PreviousStateQuery {
     private static final Logger LOG = LoggerFactory.getLogger(PreviousStateQuery.class);
-    private static final PeerMethod<Body, StandbyStatusResponse> LIST = PeerMethod.poll("StandbyPreviousStates", Codec.of(StandbyStatusResponse.parser()));
+    private static final PeerMethod<Body, StandbyStatusResponse> LIST =
+            PeerMethod.poll("StandbyPreviousStates", Codec.of(StandbyStatusResponse.parser()));
 
     private final Replica replica;
     private final PreviousStates local;
@@ -36,17 +37,18 @@ final class PreviousStateQuery {
 
     /** Omits the members that are unreachable, or too old to know the request. */
     CompletableFuture<List<PreviousState>> all() {
-        return Completions.callAll(replica.state().members().members(), this::of).thenApply(lists -> lists.values().stream()
-.flatMap(List::stream)
-                .sorted(Comparator.comparingLong(PreviousState::getRevision))
-                .toList());
+        return Completions.callAll(replica.state().members().members(), this::of)
+                .thenApply(lists -> lists.values().stream()
+                        .flatMap(List::stream)
+                        .sorted(Comparator.comparingLong(PreviousState::getRevision))
+                        .toList());
     }
 
     private CompletableFuture<List<PreviousState>> of(Member member) {
         return CompletableFuture.completedFuture(member.id())
                 .thenCompose(id ->
                         id == replica.memberId() ? listLocal() : LIST.call(replica.peers(), id, Body.NONE, timeout))
-.thenApply(StandbyStatusResponse::getPreviousStatesList)
+                .thenApply(StandbyStatusResponse::getPreviousStatesList)
                 .exceptionally(failure -> {
                     LOG.debug("cannot list previous states member={}", member.name(), failure);
                     return List.of();

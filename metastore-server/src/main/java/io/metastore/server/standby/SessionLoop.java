@@ -58,7 +58,8 @@ final class SessionLoop implements AutoCloseable {
     private Duration pause = MIN_PAUSE;
     private long needsSnapshotInTerm;
     private long addressesCopiedNanos = System.nanoTime();
-    private final Backoff seedBackoff = new Backoff(MIN_PAUSE.multipliedBy(4), MAX_SEED_PAUSE, last -> last.multipliedBy(4));
+    private final Backoff seedBackoff =
+            new Backoff(MIN_PAUSE.multipliedBy(4), MAX_SEED_PAUSE, last -> last.multipliedBy(4));
 
     SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalFiles files, ThreadFactory threads) {
         this.config = config;
@@ -70,7 +71,8 @@ final class SessionLoop implements AutoCloseable {
         timer = new CallTimer(threads);
         addresses = LeaderCall.register(
                 replica,
-                PeerMethod.poll("StandbyAddresses", Codec.LINES), none -> CompletableFuture.completedFuture(files.addresses().confirmed()));
+                PeerMethod.poll("StandbyAddresses", Codec.LINES),
+                none -> CompletableFuture.completedFuture(files.addresses().confirmed()));
         formerSource = new FormerSource(
                 replica, () -> connect(lifetime), new SourceProbe(config, threads), files.addresses(), lifetime);
         thread = threads.newThread(this::run);

@@ -68,7 +68,10 @@ final class SourceSearch {
     }
 
     private static Optional<String> firstSign(
-            Map<Member, CompletableFuture<List<String>>> probes, Scope scope, Set<String> unchecked, Consumer<String> notes) {
+            Map<Member, CompletableFuture<List<String>>> probes,
+            Scope scope,
+            Set<String> unchecked,
+            Consumer<String> notes) {
         for (Map.Entry<Member, CompletableFuture<List<String>>> probe : probes.entrySet()) {
             Member member = probe.getKey();
             String name = member.hasStarted() ? member.name() : Long.toHexString(member.id());

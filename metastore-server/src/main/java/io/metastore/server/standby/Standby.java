@@ -102,10 +102,13 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         replica.applier().onLeadership(now -> electedNanos = System.nanoTime());
         statuses = LeaderCall.register(
                 replica,
-                PeerMethod.poll("StandbyStatus", Codec.of(StandbyStatusResponse.parser())), none -> CompletableFuture.completedFuture(localStatus()));
+                PeerMethod.poll("StandbyStatus", Codec.of(StandbyStatusResponse.parser())),
+                none -> CompletableFuture.completedFuture(localStatus()));
         promotions = LeaderCall.register(
                 replica,
-                new PeerMethod<>("StandbyPromote", Codec.of(PromoteRequest.parser()), Codec.of(PromoteResponse.parser())), this::promoteAsLeader);
+                new PeerMethod<>(
+                        "StandbyPromote", Codec.of(PromoteRequest.parser()), Codec.of(PromoteResponse.parser())),
+                this::promoteAsLeader);
     }
 
     /** Whether this is a standby that has not finished its first copy of the source's data (see {@link Seed}). */
@@ -166,10 +169,9 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             return;
         }
         try {
-            StandbyStatusResponse leader = statuses.call(Body.NONE, config.requestTimeout()).get();
-            if (!leader
-                    .getSource()
-                    .isEmpty()) {
+            StandbyStatusResponse leader =
+                    statuses.call(Body.NONE, config.requestTimeout()).get();
+            if (!leader.getSource().isEmpty()) {
                 LOG.warn("auth stays enabled without a root user, because the leader runs with --standby-of");
                 return;
             }
@@ -265,17 +267,13 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         if (!isActive()) {
             return CompletableFuture.completedFuture(localStatus());
         }
-        return statuses.call(Body.NONE, config.requestTimeout())
-                
-                .exceptionally(failure -> localStatus().toBuilder()
-                        .setError("this member cannot reach a leader of the standby")
-                        .build());
+        return statuses.call(Body.NONE, config.requestTimeout()).exceptionally(failure -> localStatus().toBuilder()
+                .setError("this member cannot reach a leader of the standby")
+                .build());
     }
 
     CompletableFuture<PromoteResponse> promote(PromoteRequest request) {
-        return promotions
-                .call(request, timeoutOf(request).plus(PROMOTION_GRACE))
-                ;
+        return promotions.call(request, timeoutOf(request).plus(PROMOTION_GRACE));
     }
 
     private CompletableFuture<PromoteResponse> promoteAsLeader(PromoteRequest request) {

@@ -11,7 +11,8 @@ class BackoffTest {
 
     @Test
     void doublesUpToTheMaximumUntilReset() {
-        assertThat(Stream.generate(backoff::next).limit(5).map(Duration::toNanos)).containsExactly(10L, 20L, 40L, 50L, 50L);
+        assertThat(Stream.generate(backoff::next).limit(5).map(Duration::toNanos))
+                .containsExactly(10L, 20L, 40L, 50L, 50L);
         assertThat(backoff.isReset()).isFalse();
 
         backoff.reset();

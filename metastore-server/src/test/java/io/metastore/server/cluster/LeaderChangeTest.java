@@ -124,17 +124,22 @@ class LeaderChangeTest {
         Channel channel =
                 ClientInterceptors.intercept(survivor.channel(), MetadataUtils.newAttachHeadersInterceptor(headers));
 
-        // The survivor stays connected to a quorum, but the election cannot end: the muted member cannot campaign, and it
+        // The survivor stays connected to a quorum, but the election cannot end: the muted member cannot campaign, and
+        // it
         // refuses its vote, because it has an entry that the survivor lacks.
         cluster.stop(followers.get(1));
         muteLeader();
         Future<PutResponse> unreplicated = put(leader.channel(), "unreplicated");
-        Eventually.await(LocalCluster.BOUND, () -> "an election", () -> control(survivor).leaderId() == 0);
+        Eventually.await(
+                LocalCluster.BOUND, () -> "an election", () -> control(survivor).leaderId() == 0);
 
         Future<PutResponse> write = put(channel, "key");
         // A serializable read passes the same check, and completes without a leader.
         KVGrpc.newBlockingStub(channel)
-                .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).setSerializable(true).build());
+                .range(RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("key"))
+                        .setSerializable(true)
+                        .build());
         assertThat(control(survivor).leaderId()).isZero();
         assertThat(write).isNotDone();
 

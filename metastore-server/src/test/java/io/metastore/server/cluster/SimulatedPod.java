@@ -28,7 +28,13 @@ final class SimulatedPod {
     }
 
     /** The replicated state after an entry. */
-    record Log(String namespace, ClusterIdentityClaim claim, long index, List<Member> members, Set<Long> removed, int writes) {
+    record Log(
+            String namespace,
+            ClusterIdentityClaim claim,
+            long index,
+            List<Member> members,
+            Set<Long> removed,
+            int writes) {
         static Log first(String namespace, long historyId, List<Member> members, int writes) {
             History history = History.newBuilder()
                     .setId(historyId)
@@ -80,7 +86,12 @@ final class SimulatedPod {
                     .setForcedFrom(ClusterIdentityClaim.firstId(claim.history()))
                     .build();
             return new Log(
-                    namespace, new ClusterIdentityClaim(history, true), alone.index, alone.members, alone.removed, writes);
+                    namespace,
+                    new ClusterIdentityClaim(history, true),
+                    alone.index,
+                    alone.members,
+                    alone.removed,
+                    writes);
         }
     }
 

@@ -24,8 +24,7 @@ class NonPosixFileSystemTest {
             io.metastore.storage.internal.Fsync.force(directory);
             io.metastore.raft.internal.io.Fsync.force(directory);
 
-            assertThatThrownBy(() -> Fsync.force(directory.resolve("missing")))
-                    .isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> Fsync.force(directory.resolve("missing"))).isInstanceOf(IOException.class);
             assertThat(OwnerOnly.directory(directory)).isEmpty();
         }
     }

@@ -159,7 +159,12 @@ class ApplierTest {
 
     private Applier applierOf(StateMachine state, Quota quota, long maxAnswerBytes) {
         return new Applier(
-                state, quota, new OwnProposals(SELF, 64L << 20), new SlowApplies(Duration.ofSeconds(1)), metrics, maxAnswerBytes);
+                state,
+                quota,
+                new OwnProposals(SELF, 64L << 20),
+                new SlowApplies(Duration.ofSeconds(1)),
+                metrics,
+                maxAnswerBytes);
     }
 
     private CommittedEntry entry(long index, Command command, Executor origin, Consumer<Outcome> client) {

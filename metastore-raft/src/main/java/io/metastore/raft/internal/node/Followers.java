@@ -32,7 +32,14 @@ public final class Followers {
     private final SnapshotRateLimiter snapshotLimiter;
     private final LogRetention retention;
 
-    public Followers(RaftConfig config, PatchedNode node, NodeStatus nodeStatus, PeerProgress progress, SegmentedLog segments, SnapshotFiles snapshotFiles, SnapshotRateLimiter snapshotLimiter) {
+    public Followers(
+            RaftConfig config,
+            PatchedNode node,
+            NodeStatus nodeStatus,
+            PeerProgress progress,
+            SegmentedLog segments,
+            SnapshotFiles snapshotFiles,
+            SnapshotRateLimiter snapshotLimiter) {
         this.config = config;
         this.node = node;
         this.nodeStatus = nodeStatus;
@@ -81,7 +88,8 @@ public final class Followers {
 
     /** Called once per election timeout. The executor may block on the disk. */
     public void checkRetention(Executor executor) {
-        if (snapshotFiles.newestBytes() >= LogRetention.MIN_SNAPSHOT_BYTES && nodeStatus.leadership().self()) {
+        if (snapshotFiles.newestBytes() >= LogRetention.MIN_SNAPSHOT_BYTES
+                && nodeStatus.leadership().self()) {
             executor.execute(this::updateRetention);
         } else {
             retention.clear();

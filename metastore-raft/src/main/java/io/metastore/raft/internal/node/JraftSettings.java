@@ -25,10 +25,7 @@ public final class JraftSettings {
     private JraftSettings() {}
 
     public static MemberNodeOptions nodeOptions(
-            RaftConfig config,
-            JraftServices services,
-            StateMachine machine,
-            MemberNodeOptions.Rpc rpc) {
+            RaftConfig config, JraftServices services, StateMachine machine, MemberNodeOptions.Rpc rpc) {
         int electionMillis = Math.toIntExact(config.electionTimeout().toMillis());
         MemberNodeOptions options = new MemberNodeOptions(rpc);
         options.setServiceFactory(services);

@@ -97,8 +97,7 @@ public final class LeaderCheck {
         }
         if (contradiction != null) {
             fatal.report(
-                    "the leader has another history",
-                    new LogConflict(applied.index(), applied.term(), contradiction));
+                    "the leader has another history", new LogConflict(applied.index(), applied.term(), contradiction));
         }
         return contradiction == null;
     }

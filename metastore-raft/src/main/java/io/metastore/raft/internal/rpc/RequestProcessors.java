@@ -60,7 +60,9 @@ final class RequestProcessors {
                     .setSuccess(true)
                     .build());
         } else if (processor != null) {
-            processor.handleRequest(new Context(from, respond), request instanceof ReadIndexRequest read ? reads.decide(read) : request);
+            processor.handleRequest(
+                    new Context(from, respond),
+                    request instanceof ReadIndexRequest read ? reads.decide(read) : request);
         }
     }
 

@@ -153,11 +153,11 @@ public final class TransportRpcClient implements RpcClient {
                 return;
             }
         }
-        InvokeCallback ended =
-                rpc().meter().calling(member, request, trackedCallback);
+        InvokeCallback ended = rpc().meter().calling(member, request, trackedCallback);
         Executor executor = callback.executor();
         Reply reply = new Reply(
-                member, rpc(),
+                member,
+                rpc(),
                 method,
                 ended,
                 executor == null ? Runnable::run : executor,
@@ -252,15 +252,17 @@ public final class TransportRpcClient implements RpcClient {
                         && install.getErrorResponse().getErrorCode() == InstallSnapshotBackoff.NO_SPACE.getNumber()) {
                     rpc.progress().snapshotRefused(member);
                 }
-                rpc.snapshots().answered(
-                        member,
-                        response,
-                        () -> run(() -> {
-                            callback.complete(response, failure);
-                            // Record the end of this transfer now, because jraft may already be sending the next
-                            // snapshot.
-                            rpc.progress().snapshotSent(member);
-                        }));
+                rpc.snapshots()
+                        .answered(
+                                member,
+                                response,
+                                () -> run(() -> {
+                                    callback.complete(response, failure);
+                                    // Record the end of this transfer now, because jraft may already be sending the
+                                    // next
+                                    // snapshot.
+                                    rpc.progress().snapshotSent(member);
+                                }));
             } else {
                 callback.complete(response, failure);
             }

@@ -149,7 +149,9 @@ class TransportRpcClientTest {
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
                 new InstallSnapshotBackoff(timer, () -> {}),
                 new SnapshotRefresh(() -> false, null, System::nanoTime),
-                CommitIndexBroadcaster.of(new PatchedNode("local", PeerIds.of(LEADER))), () -> false, Message::toByteArray)));
+                CommitIndexBroadcaster.of(new PatchedNode("local", PeerIds.of(LEADER))),
+                () -> false,
+                Message::toByteArray)));
         return client;
     }
 

@@ -153,7 +153,8 @@ public abstract sealed class Recipe implements AutoCloseable
     }
 
     private void repeat() {
-        Backoff backoff = new Backoff(MIN_PAUSE, MAX_PAUSE, pause -> pause.multipliedBy(2).plus(MIN_PAUSE));
+        Backoff backoff =
+                new Backoff(MIN_PAUSE, MAX_PAUSE, pause -> pause.multipliedBy(2).plus(MIN_PAUSE));
         while (!isClosing()) {
             try {
                 runOnce();

@@ -89,7 +89,9 @@ public final class BackupCommand {
 
     private BackupReader reader() {
         String timeline = options.matchedOptionValue("--timeline", Ancestry.CURRENT);
-        if (options.hasMatchedOption("--timeline") && !Ancestry.isId(timeline) && !timeline.matches("0*[1-9]\\d{0,8}")) {
+        if (options.hasMatchedOption("--timeline")
+                && !Ancestry.isId(timeline)
+                && !timeline.matches("0*[1-9]\\d{0,8}")) {
             throw badArguments(options, "--timeline must be positive, or an ID from 'backup list'");
         }
         return new BackupReader(directories, timeline, progress, this::warn);

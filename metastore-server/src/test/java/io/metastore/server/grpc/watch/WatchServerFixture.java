@@ -85,7 +85,8 @@ final class WatchServerFixture implements AutoCloseable {
         ProtocolDetector.Offer offer = new ProtocolDetector.Offer(true, null, null, new RejectedConnections("client"));
         netty = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        InternalNettyServerCredentials.create(new GrpcNegotiation(offer, (connection, handler) -> {}, Duration.ZERO)))
+                        InternalNettyServerCredentials.create(
+                                new GrpcNegotiation(offer, (connection, handler) -> {}, Duration.ZERO)))
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .channelType(NioServerSocketChannel.class)

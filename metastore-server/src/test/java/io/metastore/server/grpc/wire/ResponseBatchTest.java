@@ -99,7 +99,8 @@ class ResponseBatchTest {
         ProtocolDetector.Offer offer = new ProtocolDetector.Offer(true, null, null, new RejectedConnections("client"));
         Server server = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        InternalNettyServerCredentials.create(new GrpcNegotiation(offer, (connection, handler) -> {}, Duration.ZERO)))
+                        InternalNettyServerCredentials.create(
+                                new GrpcNegotiation(offer, (connection, handler) -> {}, Duration.ZERO)))
                 .directExecutor()
                 .addService(ServerServiceDefinition.builder("test.Batches")
                         .addMethod(method(EncodedResponse.MARSHALLER), handler)

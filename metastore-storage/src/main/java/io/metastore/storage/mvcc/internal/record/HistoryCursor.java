@@ -14,6 +14,7 @@ public final class HistoryCursor implements AutoCloseable {
     private byte[] start = header;
     /** Main and sub in eight bytes each, big-endian. */
     private byte[] revisionKey = header;
+
     private int storedBytes;
     private int replacedBytes;
 

@@ -110,7 +110,7 @@ class RaftResourceLeakTest {
     @Test
     void membersCallEachOtherThroughTheirTransportOnly() {
         assertThat(RpcFactoryHelper.rpcFactory()).isInstanceOf(TransportRpcFactory.class);
-        var member = new MemberNodeOptions(1, null, null, null, null, null, null);
+        var member = new MemberNodeOptions(null);
         var factory = RpcFactoryHelper.rpcFactory();
         assertThat(factory.createRpcClient(factory.defaultJRaftClientConfigHelper(member)))
                 .isInstanceOf(TransportRpcClient.class);

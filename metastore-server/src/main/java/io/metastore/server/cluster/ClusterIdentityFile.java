@@ -13,8 +13,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a member's {@link ClusterIdentityClaim}, as one line that ends with its CRC32C. The state is not enough: a crash can lose
- * it, and the log is replayed only after the member has accepted a leader.
+ * Stores a member's {@link ClusterIdentityClaim}, as one line that ends with its CRC32C. The state is not enough: a
+ * crash can lose it, and the log is replayed only after the member has accepted a leader.
  */
 public record ClusterIdentityFile(Path file) {
     /** Null if there is no file. */

@@ -24,6 +24,8 @@ import org.slf4j.LoggerFactory;
  * One attempt at a planned promotion. A full comparison precedes the fence. The revisions after it are checked as
  * they are applied, by a count of the keys, and by a hash after the promotion.
  *
+ * <p>With a fence, the steps are:
+ *
  * <pre>{@code
  * compare, catch up --> raise the fence --> drain, check --> commit the promotion --> seal the fence
  *                       |<------------ neither cluster accepts writes ----------->|

@@ -124,9 +124,8 @@ class LeaderChangeTest {
         Channel channel =
                 ClientInterceptors.intercept(survivor.channel(), MetadataUtils.newAttachHeadersInterceptor(headers));
 
-        // The survivor stays connected to a quorum, but the election cannot end: the muted member cannot campaign, and
-        // it
-        // refuses its vote, because it has an entry that the survivor lacks.
+        // The survivor stays connected to a quorum, but the election cannot end. The muted member cannot campaign,
+        // and it refuses its vote, because it has an entry that the survivor lacks.
         cluster.stop(followers.get(1));
         muteLeader();
         Future<PutResponse> unreplicated = put(leader.channel(), "unreplicated");

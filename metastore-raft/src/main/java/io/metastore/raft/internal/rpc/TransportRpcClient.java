@@ -82,7 +82,7 @@ public final class TransportRpcClient implements RpcClient {
 
     @Override
     public void registerConnectEventListener(ReplicatorGroup replicatorGroup) {
-        // PeerRequests.memberUp starts the replicator of a member that was unreachable.
+        // PeerLiveness.memberUp starts the replicator of a member that was unreachable.
     }
 
     @Override
@@ -252,17 +252,12 @@ public final class TransportRpcClient implements RpcClient {
                         && install.getErrorResponse().getErrorCode() == InstallSnapshotBackoff.NO_SPACE.getNumber()) {
                     rpc.progress().snapshotRefused(member);
                 }
-                rpc.snapshots()
-                        .answered(
-                                member,
-                                response,
-                                () -> run(() -> {
-                                    callback.complete(response, failure);
-                                    // Record the end of this transfer now, because jraft may already be sending the
-                                    // next
-                                    // snapshot.
-                                    rpc.progress().snapshotSent(member);
-                                }));
+                Runnable deliver = () -> {
+                    callback.complete(response, failure);
+                    // Record the end of this transfer now, because jraft may already be sending the next snapshot.
+                    rpc.progress().snapshotSent(member);
+                };
+                rpc.snapshots().answered(member, response, () -> run(deliver));
             } else {
                 callback.complete(response, failure);
             }

@@ -86,7 +86,7 @@ final class WatchServerFixture implements AutoCloseable {
         netty = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         InternalNettyServerCredentials.create(
-                                new GrpcNegotiation(offer, (connection, handler) -> {}, Duration.ZERO)))
+                                new GrpcNegotiation(offer, (accepted, http2) -> {}, Duration.ZERO)))
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .channelType(NioServerSocketChannel.class)

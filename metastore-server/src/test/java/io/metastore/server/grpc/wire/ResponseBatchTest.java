@@ -100,7 +100,7 @@ class ResponseBatchTest {
         Server server = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         InternalNettyServerCredentials.create(
-                                new GrpcNegotiation(offer, (connection, handler) -> {}, Duration.ZERO)))
+                                new GrpcNegotiation(offer, (accepted, http2) -> {}, Duration.ZERO)))
                 .directExecutor()
                 .addService(ServerServiceDefinition.builder("test.Batches")
                         .addMethod(method(EncodedResponse.MARSHALLER), handler)

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.internal.ResumingWatch.QueuedEvents;
 import io.metastore.internal.remote.CallTimer;
 import io.metastore.internal.remote.Invoker;
 import io.metastore.internal.remote.Router;

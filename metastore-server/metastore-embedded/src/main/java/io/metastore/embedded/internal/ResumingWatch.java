@@ -62,6 +62,27 @@ final class ResumingWatch implements Watch, Futures.Releasable {
 
     private record Batch(List<Event> events, long bytes, long receivedNanos) {}
 
+    /** Counts the bytes of the events that wait for the listeners of all watches. Thread-safe. */
+    static final class QueuedEvents {
+        private static final long SOFT_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 16;
+        private static final long HARD_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
+        private final AtomicLong queuedBytes = new AtomicLong();
+
+        void add(long bytes) {
+            queuedBytes.addAndGet(bytes);
+        }
+
+        /** Whether slow listeners must stop queueing events. */
+        boolean isScarce() {
+            return queuedBytes.get() >= SOFT_LIMIT_BYTES;
+        }
+
+        boolean isFull() {
+            return queuedBytes.get() >= HARD_LIMIT_BYTES;
+        }
+    }
+
     private ResumingWatch(
             Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Executor threads, Consumer<Event> listener) {
         if (fromRevision < 0) {

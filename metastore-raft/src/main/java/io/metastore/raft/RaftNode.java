@@ -7,8 +7,10 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RaftError;
 import io.metastore.raft.internal.node.ApplyLoop;
 import io.metastore.raft.internal.node.DiskStallWatchdog;
+import io.metastore.raft.internal.node.Followers;
 import io.metastore.raft.internal.node.JraftServices;
 import io.metastore.raft.internal.node.JraftSettings;
+import io.metastore.raft.internal.node.LogStatus;
 import io.metastore.raft.internal.node.ProposalClosure;
 import io.metastore.raft.internal.node.QuorumRounds;
 import io.metastore.raft.internal.node.Reconfiguration;
@@ -23,7 +25,6 @@ import io.metastore.raft.internal.runtime.NodeStatus;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.runtime.RaftThreads;
-import io.metastore.raft.internal.snapshot.LogRetention;
 import io.metastore.raft.internal.snapshot.ReplayPrefetcher;
 import io.metastore.raft.internal.snapshot.SnapshotCheck;
 import io.metastore.raft.internal.snapshot.SnapshotFiles;
@@ -52,13 +53,11 @@ import io.metastore.raft.internal.workaround.StalledReplicatorWatchdog;
 import io.metastore.raft.log.LogOptions;
 import io.metastore.raft.log.LogScan;
 import io.metastore.raft.log.SegmentedLog;
-import io.metastore.raft.shared.internal.DiskReserve;
 import io.metastore.raft.shared.internal.EntryTooLarge;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -67,7 +66,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,9 +87,6 @@ public final class RaftNode implements AutoCloseable {
     private static final int FIRST_SEGMENT_BYTES = 8 << 20;
     /** Election timeouts for which a leader tolerates a stalled log write. */
     private static final int DISK_STALL_TIMEOUTS = 4;
-
-    /** A snapshot is replaced before it is sent if this fraction of the snapshot interval has passed. */
-    private static final int OUTDATED_SNAPSHOT_DIVISOR = 16;
 
     private final RaftConfig config;
     private final ReplicatedStateMachine machine;
@@ -119,9 +114,9 @@ public final class RaftNode implements AutoCloseable {
     private final SnapshotTrigger snapshots;
     private final SnapshotRefresh snapshotRefresh;
     private final SnapshotFiles snapshotFiles;
-    private final SnapshotRateLimiter snapshotLimiter;
     private final LogTruncator logTruncator;
-    private final LogRetention retention;
+    private final Followers followers;
+    private final LogStatus logStatus;
     private final ApplyLag lag;
     private final CommitIndexBroadcaster commitBroadcaster;
     private final LeaderAppender appender;
@@ -259,10 +254,11 @@ public final class RaftNode implements AutoCloseable {
                 threads.names().factory("raft-download"),
                 fatal,
                 observer);
-        logTruncator = new LogTruncator(node, segments, config.segmentBytes() / 2, this::isReplicated);
-        snapshotLimiter = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
-        retention = new LogRetention(config.maxInFlightBytes());
+        var snapshotLimiter = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
+        followers = new Followers(config, node, nodeStatus, progress, segments, snapshotFiles, snapshotLimiter);
+        logTruncator = new LogTruncator(node, segments, config.segmentBytes() / 2, followers::isReplicated);
         lag = new ApplyLag(machine.appliedIndex(), System.nanoTime());
+        logStatus = new LogStatus(node, nodeStatus, segments, lag);
         snapshotTaker = new SnapshotTaker(node, machine, nodeStatus, fatal);
         long snapshotIndex = checks.snapshotIndex();
         snapshots = new SnapshotTrigger(
@@ -270,11 +266,11 @@ public final class RaftNode implements AutoCloseable {
                 snapshotTaker::take,
                 config.snapshotEveryEntries(),
                 config.snapshotEveryBytes(),
-                this::isFollowerRecovering,
-                this::retainsLog,
+                followers::isAnyRecovering,
+                followers::retainsLog,
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
-        snapshotRefresh = new SnapshotRefresh(this::isSnapshotOutdated, snapshots::request, System::nanoTime);
+        snapshotRefresh = new SnapshotRefresh(followers::isSnapshotOutdated, snapshots::request, System::nanoTime);
         failover = new FastFailover(node, threads.node(), config.heartbeatInterval());
         peerRequests = new PeerRequests(
                 node,
@@ -314,14 +310,17 @@ public final class RaftNode implements AutoCloseable {
                 config,
                 new JraftServices(logStorage, vote, snapshotFiles),
                 applyLoop,
-                progress,
-                meter,
-                snapshotBackoff,
-                snapshotRefresh,
-                commitBroadcaster);
+                new MemberNodeOptions.Rpc(
+                        config.memberId(),
+                        config.transport(),
+                        progress,
+                        meter,
+                        snapshotBackoff,
+                        snapshotRefresh,
+                        commitBroadcaster,
+                        node::isAnyReplicatorBusy,
+                        leaderCheck::encode));
         options.setAppendEntriesExecutors(threads.senders());
-        options.setReplicatorBusy(node::isAnyReplicatorBusy);
-        options.setEncoder(leaderCheck::encode);
         boolean initialized;
         try {
             NodeManager.getInstance().addAddress(self.getEndpoint());
@@ -355,14 +354,7 @@ public final class RaftNode implements AutoCloseable {
                 node, nodeStatus, segments, diskTimeoutNanos, reconfiguration::handOver, threads::onOwnThread));
         everyElectionTimeout(
                 new MissingReplicatorWatchdog(node, progress, reconfiguration::handOver, threads::onSnapshotThread));
-        everyElectionTimeout(() -> {
-            if (snapshotBytes() >= LogRetention.MIN_SNAPSHOT_BYTES
-                    && leadership().self()) {
-                threads.onSnapshotThread(this::updateRetention);
-            } else {
-                retention.clear();
-            }
-        });
+        everyElectionTimeout(() -> followers.checkRetention(threads::onSnapshotThread));
         var unused = threads.node()
                 .scheduleWithFixedDelay(
                         elections::repeatVoteRequests,
@@ -455,48 +447,12 @@ public final class RaftNode implements AutoCloseable {
      * and the follower would have to start over.
      */
     public boolean isFollowerRecovering() {
-        Leadership now = leadership();
-        return snapshotLimiter.isSending()
-                || (now.self() && progress.isAnyRecovering(snapshotFiles.newestIndex(), now.term(), this::isConnected));
+        return followers.isAnyRecovering();
     }
 
-    /** A recovering follower needs the current snapshot to resume its download, and the entries after it. */
-    private boolean isSnapshotOutdated() {
-        long index = snapshotFiles.newestIndex();
-        long maxBytes = config.snapshotEveryBytes() / OUTDATED_SNAPSHOT_DIVISOR;
-        return index > 0 && maxBytes > 0 && segments.bytesAfter(index) > maxBytes && !isFollowerRecovering();
-    }
-
-    /** Whether automatic snapshots wait, because the next one would truncate entries that a follower needs. */
+    /** See {@link Followers#retainsLog}. */
     boolean retainsLog() {
-        return retention.isNeeded(snapshotFiles.newestIndex());
-    }
-
-    private void updateRetention() {
-        long term = leadership().term();
-        List<LogRetention.Follower> followers = peers().map(member -> new LogRetention.Follower(
-                        member,
-                        progress.lastLogIndex(member, term),
-                        progress.isRecovering(member) && isConnected(member)))
-                .toList();
-        retention.update(
-                new LogRetention.Sizes(
-                        segments.firstIndex(),
-                        segments.lastIndex(),
-                        segments.bytesAfter(0),
-                        snapshotBytes(),
-                        DiskReserve.spareBytes(Directories.log(config.dir()), config.dir())),
-                followers);
-    }
-
-    private Stream<Long> peers() {
-        RaftMembers members = members();
-        return Stream.concat(members.voters().stream(), members.learners().stream())
-                .filter(member -> member != config.memberId());
-    }
-
-    private boolean isConnected(long member) {
-        return node.getRpcService().isConnected(PeerIds.of(member).getEndpoint());
+        return followers.retainsLog();
     }
 
     /**
@@ -505,12 +461,6 @@ public final class RaftNode implements AutoCloseable {
      */
     public void truncateLog() throws IOException, InterruptedException {
         logTruncator.truncate(snapshotFiles.newestIndex());
-    }
-
-    private boolean isReplicated(long index) {
-        return !leadership().self()
-                || (!isFollowerRecovering()
-                        && peers().allMatch(member -> lastLogIndexOf(member).orElse(index) >= index));
     }
 
     // ---- membership
@@ -535,7 +485,7 @@ public final class RaftNode implements AutoCloseable {
      * most one voter.
      */
     public CompletableFuture<Void> changeMembers(RaftMembers members) {
-        if (leadership().self() && members.learners().stream().anyMatch(id -> !isConnected(id))) {
+        if (leadership().self() && members.learners().stream().anyMatch(id -> !followers.isConnected(id))) {
             var unused = snapshotRefresh.refresh(); // while the new member starts
         }
         return reconfiguration.change(members);
@@ -556,9 +506,7 @@ public final class RaftNode implements AutoCloseable {
      * receiving a snapshot because the entries it needs are compacted.
      */
     public OptionalLong lastLogIndexOf(long member) {
-        return isConnected(member)
-                ? progress.lastLogIndex(member, nodeStatus.leadership().term())
-                : OptionalLong.empty();
+        return followers.lastLogIndexOf(member);
     }
 
     /** Whether this member is the only voter, and so a quorum by itself. */
@@ -604,14 +552,7 @@ public final class RaftNode implements AutoCloseable {
      * @return the commit index; empty unless this member is the leader and has committed an entry of its term
      */
     public OptionalLong readCommitted(long afterIndex, ObjLongConsumer<ByteBuffer> visitor) {
-        OptionalLong committed = node.leaderCommitIndex();
-        for (long index = afterIndex + 1; index <= committed.orElse(0); index++) {
-            ByteBuffer data = node.dataAt(index);
-            if (data != null) {
-                visitor.accept(data, index);
-            }
-        }
-        return committed;
+        return logStatus.readCommitted(afterIndex, visitor);
     }
 
     /**
@@ -620,14 +561,7 @@ public final class RaftNode implements AutoCloseable {
      * @return empty if the entry was truncated
      */
     public Optional<CommittedEntry> readEntry(long index) {
-        return Optional.ofNullable(node.entryAt(index))
-                .map(entry -> new CommittedEntry(
-                        index,
-                        entry.getId().getTerm(),
-                        entry.getData() == null
-                                ? ByteBuffer.allocate(0)
-                                : entry.getData().duplicate(),
-                        null));
+        return logStatus.readEntry(index);
     }
 
     /** Completes when a leader is known and, if it is this member, ready. Fails if the member stops first. */
@@ -637,15 +571,15 @@ public final class RaftNode implements AutoCloseable {
 
     /** The commit index. Once the member has failed or stopped, all index getters return the last applied index. */
     public long committedIndex() {
-        return whileActive(node::commitIndex);
+        return logStatus.committedIndex();
     }
 
     public long appliedIndex() {
-        return whileActive(() -> node.getLastAppliedLogIndex());
+        return logStatus.appliedIndex();
     }
 
     public long lastLogIndex() {
-        return whileActive(() -> node.getLastLogIndex());
+        return logStatus.lastLogIndex();
     }
 
     /**
@@ -653,14 +587,12 @@ public final class RaftNode implements AutoCloseable {
      * indexes with a lock that it holds for appends and elections, so this checks the last log index first.
      */
     public boolean isBehind(long entries) {
-        return segments.durableIndex() - nodeStatus.applied() > entries && committedIndex() - appliedIndex() > entries;
+        return logStatus.isBehind(entries);
     }
 
     /** For how long this member has known of a committed entry that it has not applied. Does not block. */
     public Duration applyLag() {
-        long now = System.nanoTime();
-        lag.committed(node.lastQuorumIndex(), now); // no peer tells the leader
-        return Duration.ofNanos(lag.nanos(now));
+        return logStatus.applyLag();
     }
 
     /**
@@ -668,16 +600,7 @@ public final class RaftNode implements AutoCloseable {
      * and for its own. Does not block.
      */
     public Duration applyBacklog() {
-        long writeNanos = Math.max(segments.writingNanos(), segments.lastWriteNanos());
-        return Duration.ofNanos(Math.max(0, applyLag().toNanos() - 2 * writeNanos));
-    }
-
-    private long whileActive(LongSupplier index) {
-        try {
-            return index.getAsLong();
-        } catch (IllegalStateException notActive) {
-            return nodeStatus.applied();
-        }
+        return logStatus.applyBacklog();
     }
 
     // ---- events

@@ -1,5 +1,6 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.raft.FatalHandler;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftConfig;
@@ -12,10 +13,10 @@ import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.backup.continuous.ContinuousBackup;
 import io.metastore.server.cluster.Bootstrap;
 import io.metastore.server.cluster.BootstrapDriver;
+import io.metastore.server.cluster.ClusterIdentityKeeper;
 import io.metastore.server.cluster.ClusterPeers;
 import io.metastore.server.cluster.ExitWatch;
 import io.metastore.server.cluster.ForcedCluster;
-import io.metastore.server.cluster.HistoryKeeper;
 import io.metastore.server.cluster.JoinRequests;
 import io.metastore.server.cluster.LeaderLog;
 import io.metastore.server.cluster.MemberAttributesPublisher;
@@ -77,7 +78,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -172,8 +172,8 @@ final class MemberStarter {
     }
 
     private record Peers(Cluster cluster, PeerNetwork network, ExitWatch exits, PeerHashes hashes, JoinRequests joins) {
-        HistoryKeeper history() {
-            return exits.history();
+        ClusterIdentityKeeper clusterIdentity() {
+            return exits.clusterIdentity();
         }
     }
 
@@ -205,7 +205,7 @@ final class MemberStarter {
         Storage storage = openStorage(data);
         EngineMetrics.bind(instrumentation.metrics(), storage.engine());
         CompletableFuture<ReadBarrier> reads = new CompletableFuture<>();
-        AuthServices callers =
+        AuthServices auth =
                 AuthServices.start(config, storage.state(), reads, threads, instrumentation.metrics(), closer);
         Cluster cluster = resolveCluster(decision, storage);
         if (cluster.isAlone(storage.state())) {
@@ -218,7 +218,7 @@ final class MemberStarter {
 
         // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
         decision.bootstrap().store(data, storage.state().appliedIndex());
-        peers.history().store();
+        peers.clusterIdentity().store();
         LevelServices.markIfRestored(data, storage.state());
         Replica replica = startRaft(storage, peers, dialer, instrumentation, logScan);
         reads.complete(replica.raft().reads());
@@ -235,21 +235,23 @@ final class MemberStarter {
                 instrumentation.metrics(),
                 closer);
         Standby standby = createStandby(replica, background.limits(), heap);
-        ClientServerFactory.Prepared front = new ClientServerFactory(
-                        config, replica, callers, background, threads, instrumentation, closer)
+        ClientServers front = new ClientServerFactory(
+                        config, replica, auth, background, threads, instrumentation, closer)
                 .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry(), standby);
         probes.close();
         front.serveMetrics(closing::isCompletedExceptionally);
         Runnable refreshMetrics = exportMetrics(instrumentation, replica); // an alert needs them without a quorum
 
         LevelServices levels = new LevelServices(config, data, storage.engine(), replica);
-        awaitReady(data, replica, peers, callers);
+        awaitReady(data, replica, peers, auth);
         publisher(replica)
-                .bootstrap(cluster.effective().founders(), peers.history().foundingCommands());
+                .bootstrap(
+                        cluster.effective().founders(), peers.clusterIdentity().foundingCommands());
         List<Command> profile = new ArrayList<>(levels.admit());
-        profile.addAll(peers.history().foundingCommands()); // after the profile, which sets the level that they need
+        profile.addAll(
+                peers.clusterIdentity().foundingCommands()); // after the profile, which sets the level that they need
         publish(replica, config.advertiseClientUrls(), profile);
-        peers.history().caughtUp(replica);
+        peers.clusterIdentity().caughtUp(replica);
         caughtUp.complete(null);
         peers.exits().compareBeforeServing(dialer);
         peers.joins().start(replica, background.membership(), threads.pool("join", 1, 1));
@@ -368,7 +370,10 @@ final class MemberStarter {
                 storage.data(), cluster.configured(), catchUpGuard.inFrontOf(peers.network(), state, memberId));
         if (cluster.forced()) {
             ForcedCluster.force(
-                    raftConfig, state.members(), applier, peers.history().forcingCommands());
+                    raftConfig,
+                    state.members(),
+                    applier,
+                    peers.clusterIdentity().forcingCommands());
             StopMark.clear(storage.data());
         }
         storage.data().noteForce(config.forceNewCluster(), config.advertisePeerUrls());
@@ -421,10 +426,11 @@ final class MemberStarter {
         WritePacer pacer = new WritePacer(backlogs, threads.timer(), config.heartbeatInterval());
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer, leader, pacer);
         startRemovalMonitor(replica, peers.exits());
-        Executor exitWorker = threads.pool("other-cluster", 1, 1);
+        GuardedWorker exitWorker = threads.worker("other-cluster");
         threads.repeat(ExitWatch.INTERVAL, () -> peers.exits().tick(replica, dialer, exitWorker));
-        Executor historyWorker = threads.pool("history", 1, 1);
-        threads.repeat(HistoryKeeper.INTERVAL, () -> peers.history().tick(replica, historyWorker));
+        GuardedWorker identityWorker = threads.worker("history");
+        threads.repeat(
+                ClusterIdentityKeeper.INTERVAL, () -> peers.clusterIdentity().tick(replica, identityWorker));
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(
                         () -> state.appliedIndex() + state.store().operations().ranges(),
@@ -453,7 +459,7 @@ final class MemberStarter {
     }
 
     /** Waits until a leader is known and this member has applied all committed entries. */
-    private void awaitReady(DataDirectory data, Replica replica, Peers peers, AuthServices callers)
+    private void awaitReady(DataDirectory data, Replica replica, Peers peers, AuthServices auth)
             throws StartException, IOException, ExecutionException, InterruptedException {
         RaftNode raft = replica.raft();
         await(raft.awaitReady(), StartupCondition.LEADER, replica);
@@ -461,7 +467,7 @@ final class MemberStarter {
             throw Bootstrap.dataIsGone(replica.memberId());
         }
         LOG.debug("leader known leader={}", Long.toHexString(raft.leadership().leaderMemberId()));
-        if (callers.tokens() instanceof SimpleTokens simple) {
+        if (auth.tokens() instanceof SimpleTokens simple) {
             // After the replay, whose tokens may have expired long ago.
             // Before catching up, so that tokens issued while this member was down are valid here.
             replica.state().auth().addListener(simple);
@@ -473,8 +479,8 @@ final class MemberStarter {
             // An initial member catches up by publishing its attributes, as etcd does at every start.
             await(raft.reads().catchUp(), StartupCondition.COMMITTED_ENTRIES, replica);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
-            if (peers.history().foundingCommands().isEmpty()) {
-                peers.history().caughtUp(replica); // before publishing can make it a voter, or raise the level
+            if (peers.clusterIdentity().foundingCommands().isEmpty()) {
+                peers.clusterIdentity().caughtUp(replica); // before publishing can make it a voter, or raise the level
             }
         }
         catchUpGuard.disarm();
@@ -498,10 +504,10 @@ final class MemberStarter {
     }
 
     /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
-    private RunningMember serve(ClientServerFactory.Prepared front, Storage storage, Replica replica)
+    private RunningMember serve(ClientServers front, Storage storage, Replica replica)
             throws StartException, IOException, InterruptedException {
         storage.engine().onDamage(corruption -> fatal.fatal("the state is damaged", corruption));
-        RunningMember member = front.serve(closing::isCompletedExceptionally);
+        RunningMember member = front.serve(config, replica, threads, closing::isCompletedExceptionally);
         List<URI> reachable = BoundPorts.in(config.advertiseClientUrls(), member.addresses());
         if (!reachable.equals(config.advertiseClientUrls())) {
             publish(replica, reachable, List.of());

@@ -7,15 +7,19 @@ import io.metastore.api.EtcdException;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.standby.StandbyStatusResponse.State;
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CallTimer;
 import io.metastore.raft.Leadership;
 import io.metastore.server.config.StandbyConfig;
+import io.metastore.server.peer.PeerMethod;
+import io.metastore.server.peer.PeerMethod.Body;
+import io.metastore.server.peer.PeerMethod.Codec;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
@@ -42,7 +46,7 @@ final class SessionLoop implements AutoCloseable {
     private final LocalFiles files;
     private final ThreadFactory threads;
     private final CallTimer timer;
-    private final LeaderCall addresses;
+    private final LeaderCall<Body, List<String>> addresses;
     private final FormerSource formerSource;
     private final Thread thread;
     private final Scope lifetime = new Scope(() -> {});
@@ -54,7 +58,8 @@ final class SessionLoop implements AutoCloseable {
     private Duration pause = MIN_PAUSE;
     private long needsSnapshotInTerm;
     private long addressesCopiedNanos = System.nanoTime();
-    private Duration seedPause = MIN_PAUSE;
+    private final Backoff seedBackoff =
+            new Backoff(MIN_PAUSE.multipliedBy(4), MAX_SEED_PAUSE, last -> last.multipliedBy(4));
 
     SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalFiles files, ThreadFactory threads) {
         this.config = config;
@@ -66,9 +71,8 @@ final class SessionLoop implements AutoCloseable {
         timer = new CallTimer(threads);
         addresses = LeaderCall.register(
                 replica,
-                "StandbyAddresses",
-                request -> CompletableFuture.completedFuture(
-                        String.join("\n", files.addresses().confirmed()).getBytes(StandardCharsets.UTF_8)));
+                PeerMethod.poll("StandbyAddresses", Codec.LINES),
+                none -> CompletableFuture.completedFuture(files.addresses().confirmed()));
         formerSource = new FormerSource(
                 replica, () -> connect(lifetime), new SourceProbe(config, threads), files.addresses(), lifetime);
         thread = threads.newThread(this::run);
@@ -166,10 +170,9 @@ final class SessionLoop implements AutoCloseable {
         }
         addressesCopiedNanos = System.nanoTime();
         try {
-            String urls =
-                    new String(lifetime.await(addresses.call(new byte[0], ADDRESS_INTERVAL)), StandardCharsets.UTF_8);
+            List<String> urls = lifetime.await(addresses.call(Body.NONE, ADDRESS_INTERVAL));
             if (!urls.isEmpty()) {
-                files.addresses().store(urls.lines().toList());
+                files.addresses().store(urls);
             }
         } catch (StatusRuntimeException | EtcdException unavailableOrOld) {
             LOG.debug("the leader did not report the source's addresses", unavailableOrOld);
@@ -232,7 +235,7 @@ final class SessionLoop implements AutoCloseable {
     /** Sets the pause before the next session. Each seed makes the source send its whole database. */
     private void pace(Session closed, StandbyException reason, long startNanos) {
         if (closed.hasFollowed() || !closed.seedTime().isZero()) {
-            seedPause = MIN_PAUSE;
+            seedBackoff.reset();
             needsSnapshotInTerm = 0;
             failure = null;
             // A standby that needs one snapshot after another spends at most half of its time on them.
@@ -241,8 +244,7 @@ final class SessionLoop implements AutoCloseable {
                     : MIN_PAUSE;
             pause = Comparators.max(MIN_PAUSE, Comparators.min(rest, MAX_SEED_PAUSE));
         } else if (closed.isSeeding()) {
-            seedPause = Comparators.min(seedPause.multipliedBy(4), MAX_SEED_PAUSE);
-            pause = seedPause;
+            pause = seedBackoff.next();
         }
     }
 

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.internal.ResumingWatch.QueuedEvents;
 import io.metastore.internal.remote.CallTimer;
 import io.metastore.internal.remote.Invoker;
 import io.metastore.internal.remote.Router;
@@ -48,7 +49,8 @@ public final class ClientRuntime implements AutoCloseable {
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
     private final Set<CompletableFuture<?>> revocations = ConcurrentHashMap.newKeySet();
-    private final ListenerPool watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
+    private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
+    private final QueuedEvents queuedEvents = new QueuedEvents();
     private final ScanOrigins scanOrigins = new ScanOrigins();
     private volatile boolean closed;
 
@@ -61,7 +63,11 @@ public final class ClientRuntime implements AutoCloseable {
         return timer;
     }
 
-    ListenerPool watchListeners() {
+    QueuedEvents queuedEvents() {
+        return queuedEvents;
+    }
+
+    Executor watchListeners() {
         return watchListeners;
     }
 

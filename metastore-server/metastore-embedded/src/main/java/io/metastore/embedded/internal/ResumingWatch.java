@@ -62,6 +62,27 @@ final class ResumingWatch implements Watch, Futures.Releasable {
 
     private record Batch(List<Event> events, long bytes, long receivedNanos) {}
 
+    /** Counts the bytes of the events that wait for the listeners of all watches. Thread-safe. */
+    static final class QueuedEvents {
+        private static final long SOFT_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 16;
+        private static final long HARD_LIMIT_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
+        private final AtomicLong queuedBytes = new AtomicLong();
+
+        void add(long bytes) {
+            queuedBytes.addAndGet(bytes);
+        }
+
+        /** Whether slow listeners must stop queueing events. */
+        boolean isScarce() {
+            return queuedBytes.get() >= SOFT_LIMIT_BYTES;
+        }
+
+        boolean isFull() {
+            return queuedBytes.get() >= HARD_LIMIT_BYTES;
+        }
+    }
+
     private ResumingWatch(
             Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Executor threads, Consumer<Event> listener) {
         if (fromRevision < 0) {
@@ -189,15 +210,15 @@ final class ResumingWatch implements Watch, Futures.Releasable {
 
     /** Queues the events of a response, or returns false if there is no memory for them. */
     boolean offer(WatchResponse response) {
-        ListenerPool pool = rpc.runtime().watchListeners();
+        QueuedEvents all = rpc.runtime().queuedEvents();
         long queued = queuedBytes.get();
         long now = System.nanoTime();
         if (queued == 0) {
             queuedNanos = now;
         }
         if (queued >= MAX_QUEUED_BYTES
-                || (pool.isScarce() && now - queuedNanos > SLOW_NANOS)
-                || (pool.isFull() && queued + response.getSerializedSize() > MIN_QUEUED_BYTES)) {
+                || (all.isScarce() && now - queuedNanos > SLOW_NANOS)
+                || (all.isFull() && queued + response.getSerializedSize() > MIN_QUEUED_BYTES)) {
             return false;
         }
         List<Event> events = cursor.take(response);
@@ -211,7 +232,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     }
 
     private void account(long bytes) {
-        rpc.runtime().watchListeners().addQueuedBytes(bytes);
+        rpc.runtime().queuedEvents().add(bytes);
         queuedBytes.addAndGet(bytes);
     }
 

@@ -45,6 +45,11 @@ func openLoop(ctx context.Context, interval time.Duration, request func(n int) e
 	return result
 }
 
+func (s *samples) add(more samples) {
+	s.millis = append(s.millis, more.millis...)
+	s.failures = append(s.failures, more.failures...)
+}
+
 func (s samples) emit(name string) {
 	emitPercentiles(name, s.millis)
 	emit(name+"-errors", float64(len(s.failures)))

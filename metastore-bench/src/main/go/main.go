@@ -26,6 +26,7 @@ func main() {
 	size := flag.Int("size", 6000, "production: bytes per object")
 	updates := flag.Int("updates", 100, "production: steady updates per second, and as many reads")
 	seconds := flag.Int("seconds", 40, "production, capacity: duration of the steady phase")
+	age := flag.Int("age", 120, "production: seconds of steady load before the warm phase")
 	changes := flag.Int("leader-changes", 3, "production: leader changes per phase")
 	var config pairConfig
 	flag.StringVar(&config.etcd, "etcd", "etcd", "cutover, standby: the source's executable")
@@ -46,7 +47,7 @@ func main() {
 	scenario := map[string]func(*testbed) error{
 		"production": func(t *testbed) error {
 			load := roundConfig{objects: *objects, objectBytes: *size, interval: time.Second / time.Duration(*updates),
-				steadySeconds: *seconds, divisor: *divisor, size: config.standbySize, changes: *changes}
+				steadySeconds: *seconds, ageSeconds: *age, divisor: *divisor, size: config.standbySize, changes: *changes}
 			return runRound(t, flag.Args(), strings.Split(*phases, ","), load)
 		},
 		"capacity": func(t *testbed) error {

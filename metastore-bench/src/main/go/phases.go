@@ -16,6 +16,7 @@ type roundConfig struct {
 	objects, objectBytes int
 	interval             time.Duration // between steady updates, and between steady reads
 	steadySeconds        int
+	ageSeconds           int // of steady load before the warm phase, including the steady phase
 	divisor              int
 	size                 int // of the cluster
 	changes              int // of the leader, in each phase that measures them
@@ -26,6 +27,13 @@ type round struct {
 	registry
 	roundConfig
 	cluster *cluster
+	served  servedLoad
+}
+
+// servedLoad accumulates consecutive phases of the steady load.
+type servedLoad struct {
+	since          usage
+	updates, reads samples
 }
 
 func runRound(t *testbed, command, names []string, config roundConfig) error {
@@ -49,7 +57,8 @@ func runRound(t *testbed, command, names []string, config roundConfig) error {
 	r := &round{cluster: c, roundConfig: config}
 	r.registry = registry{client: client, pods: r.count(config.objects), podBytes: config.objectBytes}
 	phases := map[string]func() error{
-		"idle": r.idle, "load": r.load, "steady": r.steady, "list": r.list,
+		"pause": r.pause, "idle": r.idle, "first-calls": r.firstCalls, "load": r.load,
+		"steady": r.steady, "age": r.age, "warm": r.warm, "list": r.list,
 		"connect": r.connect, "peak": r.peak, "restart": r.restart, "failover": r.failover,
 		"scans": r.scans, "lists": r.lists, "writes": r.writes, "reconnect": r.reconnect,
 		"snapshot": r.snapshot, "revoke": r.revoke, "delete": r.deleteRange, "overload": r.overload,
@@ -90,12 +99,33 @@ func (r *round) during(interval time.Duration, action func()) (updates, reads sa
 	return updates, reads
 }
 
+func (r *round) pause() error {
+	time.Sleep(r.seconds(6))
+	return nil
+}
+
 func (r *round) idle() error {
 	time.Sleep(r.seconds(5))
 	before := sampleUsage(r.cluster)
 	time.Sleep(r.seconds(10))
 	sampleUsage(r.cluster).emitSince(before, "idle")
 	return nil
+}
+
+// firstCalls lets eight clients write and read for one second.
+func (r *round) firstCalls() error {
+	start := time.Now()
+	pairs, err := closedLoop(8, func(int) bool { return time.Since(start) < time.Second }, func(n int) error {
+		key := fmt.Sprintf("/first/%d", n%10)
+		if _, err := do(r.client, clientv3.OpPut(key, "v")); err != nil {
+			return err
+		}
+		return errorOf(do(r.client, clientv3.OpGet(key)))
+	})
+	if err == nil {
+		emit("first-calls-per-s", float64(2*pairs)/time.Since(start).Seconds())
+	}
+	return err
 }
 
 func (r *round) load() error {
@@ -105,7 +135,18 @@ func (r *round) load() error {
 	})
 }
 
-func (r *round) steady() error {
+func (r *round) steady() error { return r.serve("steady", "", r.steadySeconds) }
+
+// age continues the steady phase, and its figures include that phase. A JVM compiles its hot code meanwhile.
+func (r *round) age() error { return r.serve("age", "age-", r.ageSeconds-r.steadySeconds) }
+
+func (r *round) warm() error {
+	r.served = servedLoad{}
+	return r.serve("warm", "warm-", r.steadySeconds)
+}
+
+// serve runs the steady load with a watch on each member, adds it to r.served, and emits the total.
+func (r *round) serve(phase, latencyPrefix string, seconds int) error {
 	watchResults := make(chan error, r.size)
 	for _, m := range r.cluster.members {
 		client, err := r.cluster.connect(m)
@@ -116,11 +157,15 @@ func (r *round) steady() error {
 		go func() { watchResults <- watchUntil(client, endMarker) }()
 	}
 
-	before := sampleUsage(r.cluster)
-	updates, reads := r.during(r.interval, func() { time.Sleep(r.seconds(r.steadySeconds)) })
-	sampleUsage(r.cluster).emitSince(before, "steady")
-	updates.emit("update")
-	reads.emit("read")
+	if r.served.since.at.IsZero() {
+		r.served.since = sampleUsage(r.cluster)
+	}
+	updates, reads := r.during(r.interval, func() { time.Sleep(r.seconds(seconds)) })
+	sampleUsage(r.cluster).emitSince(r.served.since, phase)
+	r.served.updates.add(updates)
+	r.served.reads.add(reads)
+	r.served.updates.emit(latencyPrefix + "update")
+	r.served.reads.emit(latencyPrefix + "read")
 
 	// The marker is written repeatedly, because on a slow machine a watch may not have been created yet.
 	err := retry(20*time.Millisecond, func() error {

@@ -22,12 +22,24 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 public final class ProductionCommand extends DriverCommand {
     private static final int MAX_MEMBERS = 9;
+    private static final int AGE_SECONDS = 120;
 
     private static final List<String> ELECTION_PHASES =
             List.of("leader-kill", "leader-freeze", "leader-stop", "move-leader");
 
     private static final List<String> BASIC_PHASES = Stream.concat(
-                    Stream.of("idle", "load", "steady", "list", "connect", "peak", "restart", "failover"),
+                    Stream.of(
+                            "idle",
+                            "first-calls",
+                            "load",
+                            "steady",
+                            "age",
+                            "warm",
+                            "list",
+                            "connect",
+                            "peak",
+                            "restart",
+                            "failover"),
                     ELECTION_PHASES.stream())
             .toList();
 
@@ -51,7 +63,11 @@ public final class ProductionCommand extends DriverCommand {
             "replace");
 
     private static final List<String> PHASES = Stream.concat(ALL_SMALL_PHASES.stream(), LARGE_PHASES.stream())
-            .flatMap(phase -> phase.equals("load") ? Stream.of("load", "fill") : Stream.of(phase))
+            .flatMap(phase -> switch (phase) {
+                case "idle" -> Stream.of("pause", "idle");
+                case "load" -> Stream.of("load", "fill");
+                default -> Stream.of(phase);
+            })
             .toList();
 
     private static final Map<String, List<String>> GROUPS =
@@ -74,7 +90,10 @@ public final class ProductionCommand extends DriverCommand {
             description = "updates and reads per second, each; half beside a heavy client (${DEFAULT-VALUE})")
     private int rate;
 
-    @Option(names = "--seconds", defaultValue = "40", description = "duration of the steady phase (${DEFAULT-VALUE})")
+    @Option(
+            names = "--seconds",
+            defaultValue = "40",
+            description = "duration of the steady and warm phases (${DEFAULT-VALUE})")
     private int seconds;
 
     @Option(names = "--members", defaultValue = "3", description = "members of each cluster (${DEFAULT-VALUE})")
@@ -100,7 +119,8 @@ public final class ProductionCommand extends DriverCommand {
                     + " delete, writes and overload, or heavy for these eight; or all for both."
                     + " For large stores: footprint, walk, keys, hash, small-compaction, hash-amid-compactions, reboot,"
                     + " churn and replace, or large for these nine. They imply fill, which replaces load."
-                    + " Other phases that read objects imply load.")
+                    + " Other phases that read objects imply load. Warm implies age, which continues steady to two minutes."
+                    + " The phase pause waits 6 s after the start.")
     private List<String> phases = new ArrayList<>(BASIC_PHASES);
 
     @Option(names = "--short", description = "a functional check with a tenth of the data and durations")
@@ -165,6 +185,9 @@ public final class ProductionCommand extends DriverCommand {
         notes.add("rounds: " + rounds + "; cells are median (minimum..maximum), and ratios compare the medians");
         notes.add("load: " + objects + " objects of " + size + " bytes; steady: " + rate + " updates per second for "
                 + seconds + " s");
+        if (phases.contains("age") || phases.contains("warm")) {
+            notes.add("warm-up: the first " + ageSeconds() + " s of the steady load");
+        }
         notes.add("members: " + members + "; leader changes per phase: " + leaderChanges);
         if (shortForm) {
             notes.add("short form: a tenth of the stated data and durations");
@@ -172,15 +195,21 @@ public final class ProductionCommand extends DriverCommand {
         return notes;
     }
 
+    private int ageSeconds() {
+        return Math.max(AGE_SECONDS, seconds);
+    }
+
     private List<String> roundArguments(ServerProgram program) {
-        boolean readsData = phases.contains("steady")
-                || phases.contains("list")
-                || phases.stream().anyMatch(HEAVY_PHASES::contains);
+        boolean ages = phases.contains("age") || phases.contains("warm");
+        boolean serves = ages || phases.contains("steady");
+        boolean readsData = serves || phases.contains("list") || phases.stream().anyMatch(HEAVY_PHASES::contains);
         boolean fills = phases.contains("fill") || phases.stream().anyMatch(LARGE_PHASES::contains);
         List<String> selected = PHASES.stream()
                 .filter(phase -> switch (phase) {
                     case "fill" -> fills;
                     case "load" -> !fills && (readsData || phases.contains(phase));
+                    case "steady" -> serves;
+                    case "age" -> ages;
                     default -> phases.contains(phase);
                 })
                 .toList();
@@ -192,6 +221,7 @@ public final class ProductionCommand extends DriverCommand {
                 "-size=" + size,
                 "-updates=" + rate,
                 "-seconds=" + seconds,
+                "-age=" + ageSeconds(),
                 "-members=" + members,
                 "-leader-changes=" + leaderChanges);
     }

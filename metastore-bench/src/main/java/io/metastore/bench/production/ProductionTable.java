@@ -30,6 +30,20 @@ record ProductionTable(Samples samples) {
             new Row("failover-ms", "Outage after the leader is killed, ms"),
             new Row("peak-updates-per-s", "Peak updates per second (higher is better)"));
 
+    private static final List<Row> WARMING = List.of(
+            new Row("first-calls-per-s", "Calls in the first second of load (higher is better)"),
+            new Row("age-millicores", "CPU per member during the warm-up, millicores"),
+            new Row("age-update-p99-ms", "Update p99 during the warm-up, ms"),
+            new Row("age-read-p99-ms", "Read p99 during the warm-up, ms"));
+
+    private static final List<Row> WARM = List.of(
+            new Row("warm-update-p50-ms", "Update p50, warm, ms"),
+            new Row("warm-update-p99-ms", "Update p99, warm, ms"),
+            new Row("warm-read-p50-ms", "Read p50, warm, ms"),
+            new Row("warm-read-p99-ms", "Read p99, warm, ms"),
+            new Row("warm-millicores", "CPU per member, warm, millicores"),
+            new Row("warm-rss-mib", "RSS per member, warm, MiB"));
+
     private static final List<Row> DETAILS = List.of(
             new Row("bootstrap-ms", "Start of a new cluster, ms"),
             new Row("idle-rss-mib", "RSS per member, idle, MiB"),
@@ -118,6 +132,8 @@ record ProductionTable(Samples samples) {
 
     String toMarkdown() {
         return table("Lower is better", HEADLINE)
+                + table("During the warm-up", WARMING)
+                + table("After the warm-up", WARM)
                 + table("Other figures", DETAILS)
                 + table("Leader changes", ELECTIONS)
                 + table("Beside a heavy client", NEIGHBOURS)

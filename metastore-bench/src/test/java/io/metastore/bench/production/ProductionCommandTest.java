@@ -69,6 +69,28 @@ class ProductionCommandTest {
         assertThat(calls.get(1)).endsWith("/metastore --storage-engine=memory");
     }
 
+    @ParameterizedTest
+    @CsvSource({"40, 120", "300, 300"})
+    void warmFiguresFollowAtLeastTwoMinutesOfTheSteadyLoad(int seconds, int age) throws IOException {
+        CommandRun run = run(
+                "for f in first-calls-per-s update-p50-ms age-millicores warm-update-p50-ms; do echo $f $n; done",
+                "--rounds=1",
+                "--phases=warm,first-calls,pause",
+                "--seconds=" + seconds);
+
+        assertThat(Files.readAllLines(dir.resolve("driver.calls")))
+                .hasSize(2)
+                .allMatch(call -> call.contains(" -phases=pause,first-calls,load,steady,age,warm "))
+                .allMatch(call -> call.contains(" -age=" + age + " "));
+        assertThat(run.out())
+                .containsSubsequence(
+                        "warm-up: the first " + age + " s of the steady load",
+                        "| Update p50, ms | 1.00 | 2.00 | 2.00 |",
+                        "| Calls in the first second of load (higher is better) | 1.00 | 2.00 | 2.00 |",
+                        "| CPU per member during the warm-up, millicores | 1.00 | 2.00 | 2.00 |",
+                        "| Update p50, warm, ms | 1.00 | 2.00 | 2.00 |");
+    }
+
     @Test
     void comparesHeavyPhasesWithABaselineAtTheGivenSize() throws IOException {
         CommandRun run = run(
@@ -150,7 +172,7 @@ class ProductionCommandTest {
         "--members=2, --members must be 3 to 9",
         "--leader-changes=0, --leader-changes must be 1 to",
         "--port=65535, 1 to 65530",
-        "--phases=warm, not [warm]",
+        "--phases=cold, not [cold]",
         "--no-etcd, cannot be combined"
     })
     void rejectsInvalidOptions(String option, String message) throws IOException {

@@ -1,5 +1,7 @@
 package io.metastore.bench.measure;
 
+import java.util.stream.Stream;
+import java.util.List;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
@@ -54,6 +56,11 @@ public final class Json {
     @SuppressWarnings("unchecked") // keys of JSON objects are strings
     public static Map<String, Object> asMap(@Nullable Object value) {
         return value instanceof Map<?, ?> ? (Map<String, Object>) value : new LinkedHashMap<>();
+    }
+
+    /** Returns the objects of a JSON array, and none for any other value. */
+    public static Stream<Map<String, Object>> asMaps(@Nullable Object value) {
+        return value instanceof List<?> list ? list.stream().map(Json::asMap) : Stream.empty();
     }
 
     private static JsonElement rounded(double value) {

@@ -16,11 +16,13 @@ public final class Markdown {
 
     private static void line(StringBuilder out, List<String> cells) {
         out.append('|');
-        // A pipe or line break in an error message would end the cell.
-        cells.forEach(cell -> out.append(' ')
-                .append(cell.replace("|", "\\|").replaceAll("\\s+", " "))
-                .append(" |"));
+        cells.forEach(text -> out.append(' ').append(cell(text)).append(" |"));
         out.append('\n');
+    }
+
+    /** Escapes the pipes and line breaks of an error message, which would end a table cell. */
+    public static String cell(String text) {
+        return text.replace("|", "\\|").replaceAll("\\s+", " ");
     }
 
     public static String list(List<String> items) {

@@ -2,7 +2,7 @@ package io.metastore.bench.report;
 
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
-import io.metastore.bench.report.Comparisons.Comparison;
+import io.metastore.bench.report.Recording.Comparison;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -37,9 +37,9 @@ final class Agreement {
     /** Renders the common rows, largest difference first, and lists the rows that only one report has. */
     static String of(Recording earlier, Recording later) {
         Map<String, Comparison> unmatched = new LinkedHashMap<>();
-        Comparisons.rates(earlier).forEach(rate -> unmatched.put(rate.row(), rate));
+        earlier.comparisons(Figure.PER_SECOND).forEach(rate -> unmatched.put(rate.row(), rate));
         List<Pair> pairs = new ArrayList<>();
-        for (Comparison rate : Comparisons.rates(later)) {
+        for (Comparison rate : later.comparisons(Figure.PER_SECOND)) {
             Comparison before = unmatched.remove(rate.row());
             if (before == null) {
                 unmatched.put(rate.row(), rate);

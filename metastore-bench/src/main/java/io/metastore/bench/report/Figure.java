@@ -5,67 +5,34 @@ import io.metastore.bench.measure.Sample;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** Extracts one number from a workload's sample, or NaN if it was not measured. */
-@FunctionalInterface
-interface Figure {
-    Figure PER_SECOND = first("per_second");
-    Figure MEAN_MICROS = first("mean_us");
-    Figure P50_MICROS = first("p50_us");
-    Figure P99_MICROS = first("p99_us");
-    Figure P999_MICROS = first("p999_us");
-    Figure COUNT = first("count");
-    Figure SECONDS = detail("seconds");
-    Figure ERRORS = run -> run.number("errors");
-    Figure SERVER_CPU_MICROS = detail("server_cpu_seconds").times(1e6).per(COUNT);
+/**
+ * A number in a workload's sample, as a product or quotient such as {@code server_cpu_seconds*1e6/count}. A name refers
+ * to a field of the first result row, the details or the sample. {@code put:p99_us} refers to the result row "put".
+ */
+record Figure(String formula) {
+    static final Figure PER_SECOND = new Figure("per_second");
 
-    Figure CLIENT_CPU_MICROS = detail("client_cpu_seconds").times(1e6).per(COUNT);
-    Figure RESIDENT_MIB = detail("server_rss_bytes").times(1 / 1048576.0);
-    Figure CORES = detail("server_cpu_seconds").per(SECONDS);
-    Figure GC_PAUSES = run -> run.number("gc_pauses");
-    Figure GC_SHARE = ((Figure) run -> run.number("gc_pause_ms")).times(0.1).per(SECONDS);
-    Figure WRITTEN_BYTES_PER_OPERATION = detail("disk_written_bytes").per(COUNT);
-    Figure FLUSHES_PER_OPERATION = detail("disk_flushes").per(COUNT);
-
-    double in(Sample run);
-
-    /** Reads a field of the first result row, which summarizes the workload. */
-    static Figure first(String name) {
-        return run -> number(lines(run).findFirst().orElse(null), name);
+    /** Returns NaN if a field was not measured. */
+    double in(Sample run) {
+        double result = 1;
+        for (String step : ("*" + formula).split("(?=[*/])", -1)) {
+            String term = step.substring(1);
+            double value = Character.isDigit(term.charAt(0)) ? Double.parseDouble(term) : field(run, term);
+            result = step.startsWith("*") ? result * value : result / value;
+        }
+        return result;
     }
 
-    static Figure line(String line, String name) {
-        return run -> number(
-                lines(run)
-                        .filter(row -> line.equals(row.get("name")))
-                        .findFirst()
-                        .orElse(null),
-                name);
-    }
-
-    static Figure detail(String name) {
-        return run -> number(run.figures().get("details"), name);
-    }
-
-    default Figure times(double factor) {
-        return run -> in(run) * factor;
-    }
-
-    default Figure per(Figure denominator) {
-        return run -> in(run) / denominator.in(run);
-    }
-
-    /** Converts a mean latency in microseconds to the operations per second of one closed-loop worker. */
-    default Figure inverseMicros() {
-        return run -> 1e6 / in(run);
-    }
-
-    private static Stream<Map<String, Object>> lines(Sample run) {
-        return run.figures().get("rows") instanceof List<?> rows ? rows.stream().map(Json::asMap) : Stream.empty();
-    }
-
-    private static double number(@Nullable Object object, String name) {
-        return Json.asMap(object).get(name) instanceof Number number ? number.doubleValue() : Double.NaN;
+    private static double field(Sample run, String term) {
+        int colon = term.indexOf(':');
+        Stream<Map<String, Object>> row = Json.asMaps(run.figures().get("rows"))
+                .filter(fields -> colon < 0 || term.substring(0, colon).equals(fields.get("name")))
+                .limit(1);
+        return Stream.concat(row, Stream.of(Json.asMap(run.figures().get("details")), run.figures()))
+                .mapToDouble(fields -> new Sample(0, fields).number(term.substring(colon + 1)))
+                .filter(Double::isFinite)
+                .findFirst()
+                .orElse(Double.NaN);
     }
 }

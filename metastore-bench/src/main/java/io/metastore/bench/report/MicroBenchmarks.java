@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.Sample;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.measure.Json;
 import io.metastore.bench.scenario.Profile;
@@ -98,10 +99,8 @@ final class MicroBenchmarks {
                 process.destroyForcibly();
             }
             Map<String, Object> results = Json.readObject("{\"results\":" + Files.readString(result) + "}");
-            if (results.get("results") instanceof List<?> list) {
-                // Keeps local paths out of the published figures.
-                list.forEach(benchmark -> Json.asMap(benchmark).keySet().removeAll(List.of("jvm", "jvmArgs")));
-            }
+            // Keeps local paths out of the published figures.
+            Json.asMaps(results.get("results")).forEach(run -> run.keySet().removeAll(List.of("jvm", "jvmArgs")));
             recording.put(KEY, results);
         } catch (IOException e) {
             ServerLauncher.progress("JMH could not be run: " + e);
@@ -118,40 +117,17 @@ final class MicroBenchmarks {
                 .findFirst();
     }
 
-    /** Bytes that client and server allocate for one operation, in one process. */
-    static Optional<Double> bytesPerOperation(Recording recording, String row) {
-        return metric(recording, row, "gc.alloc.rate.norm");
-    }
-
-    /** The number of objects in those bytes. */
-    static Optional<Double> objectsPerOperation(Recording recording, String row) {
-        return metric(recording, row, "objects");
-    }
-
-    private static Optional<Double> metric(Recording recording, String row, String name) {
-        return result(recording, row)
-                .map(result -> Json.asMap(result.getOrDefault("secondaryMetrics", Map.of())))
-                .map(metrics -> Json.asMap(metrics.getOrDefault(name, Map.of())))
-                .flatMap(metric -> metric.get("score") instanceof Number score
-                        ? Optional.of(score.doubleValue())
-                        : Optional.empty());
+    /** Returns a secondary metric of the row's benchmark, such as the bytes that one operation allocates. */
+    static Optional<Double> metric(Recording recording, String row, String name) {
+        return Json.asMaps(Json.asMap(recording.object(KEY).orElse(null)).get("results"))
+                .filter(result -> String.valueOf(result.get("benchmark")).endsWith("." + BENCHMARKS.get(row)))
+                .map(result -> Json.asMap(Json.asMap(result.get("secondaryMetrics")).get(name)))
+                .map(metric -> new Sample(0, metric).number("score"))
+                .filter(Double::isFinite)
+                .findFirst();
     }
 
     static String missingReason(Recording recording) {
         return recording.object(KEY + "-why").map(Object::toString).orElse("JMH was not run");
-    }
-
-    private static Optional<Map<String, Object>> result(Recording recording, String row) {
-        Object results = Json.asMap(recording.object(KEY).orElse(Map.of())).get("results");
-        if (results instanceof List<?> list) {
-            for (Object result : list) {
-                Map<String, Object> map = Json.asMap(result);
-                String name = String.valueOf(map.get("benchmark"));
-                if (BENCHMARKS.containsKey(row) && name.endsWith("." + BENCHMARKS.get(row))) {
-                    return Optional.of(map);
-                }
-            }
-        }
-        return Optional.empty();
     }
 }

@@ -1,5 +1,8 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.scenario.ReportScenarios;
+import io.metastore.bench.measure.Numbers;
+import java.util.Objects;
 import io.metastore.bench.measure.Json;
 import io.metastore.bench.measure.Sample;
 import io.metastore.bench.measure.Samples;
@@ -24,9 +27,14 @@ final class Recording {
     /** The number of rows that the resource figures cover. Absent from older recordings. */
     static final String RESOURCE_ROWS = "resource_rows";
 
-    static final String WARM_UP_SECONDS = "warm_up_seconds";
-
     private static final long FORMAT = 1;
+
+    /** A row and its ratio. */
+    record Comparison(String row, Spread ratio) {
+        String text() {
+            return "`%s` %s".formatted(row, Numbers.text(ratio));
+        }
+    }
 
     private final Map<String, Object> all;
 
@@ -38,7 +46,7 @@ final class Recording {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("format", FORMAT);
         all.put("profile", profile.name());
-        all.put(WARM_UP_SECONDS, profile.warmupSeconds());
+        all.put("warm_up_seconds", profile.warmupSeconds());
         all.put("contenders", servers);
         all.put("environment", environment);
         all.put("rows", new LinkedHashMap<String, Object>());
@@ -114,6 +122,10 @@ final class Recording {
 
     // Queries
 
+    static String title(String server) {
+        return server.equals(OURS) ? "MetaStore" : server;
+    }
+
     String profile() {
         return String.valueOf(all.get("profile"));
     }
@@ -124,11 +136,7 @@ final class Recording {
 
     /** A fact about the machine or the run; "unknown" if it was not recorded. */
     String fact(String name) {
-        return text(child(all, "environment").get(name));
-    }
-
-    private static String text(@org.jspecify.annotations.Nullable Object value) {
-        return value == null ? "unknown" : value.toString();
+        return Objects.toString(child(all, "environment").get(name), "unknown");
     }
 
     /** Returns the MetaStore version and the etcd version that it is compatible with. */
@@ -149,8 +157,8 @@ final class Recording {
         return !runs(row, OURS).isEmpty() && !hasFailed(row);
     }
 
-    boolean isSkipped(String row) {
-        return row(row).containsKey("why");
+    boolean isComplete() {
+        return rows().stream().noneMatch(row -> hasFailed(row) || row(row).containsKey("why"));
     }
 
     Optional<String> earlierFailure(String row, String server) {
@@ -189,6 +197,21 @@ final class Recording {
         return samples(row).ratios(OURS, ETCD, figure::in);
     }
 
+    /** Returns the ratio of every row that has one, except for the throughput of the row with a fixed rate. */
+    List<Comparison> comparisons(Figure figure) {
+        return rows().stream()
+                .filter(row -> !(row.equals(ReportScenarios.FIXED_RATE) && figure.equals(Figure.PER_SECOND)))
+                .flatMap(row -> ratio(row, figure).map(ratio -> new Comparison(row, ratio)).stream())
+                .toList();
+    }
+
+    /** Returns one value for each interval of the row's last run. */
+    List<Double> timeline(String row, String server, Figure figure) {
+        List<Sample> runs = runs(row, server);
+        Object timeline = runs.isEmpty() ? null : runs.get(runs.size() - 1).figures().get("timeline");
+        return Json.asMaps(timeline).map(interval -> figure.in(new Sample(0, interval))).filter(Double::isFinite).toList();
+    }
+
     /** Returns whether the row has failed on either server. */
     boolean hasFailed(String row) {
         return failure(row, OURS).isPresent() || failure(row, ETCD).isPresent();
@@ -208,9 +231,9 @@ final class Recording {
         return reason == null ? "this run did not record it" : reason.toString();
     }
 
-    Optional<Double> resource(String server, String when, String name) {
-        Object value = child(child(child(all, "resources"), server), when).get(name);
-        return value instanceof Number number ? Optional.of(number.doubleValue()) : Optional.empty();
+    Optional<Double> resource(String server, String when, Figure figure) {
+        Sample usage = new Sample(0, child(child(child(all, "resources"), server), when));
+        return Optional.of(figure.in(usage)).filter(Double::isFinite);
     }
 
     /** Returns a progress line for the row. */

@@ -66,14 +66,15 @@ record ReportFiles(Path markdown) {
             save(recording, figures());
         }
         Map<String, byte[]> charts = new LinkedHashMap<>();
-        for (String name : Charts.ALL) {
-            if (Charts.has(recording, name)) {
-                byte[] png = Charts.png(recording, name);
-                charts.put(DIRECTORY + "/" + name + ".png", png);
-                Files.write(directory().resolve(name + ".png"), png);
+        for (Plot plot : Plot.values()) {
+            String name = plot.file + ".png";
+            if (plot.hasData(recording)) {
+                byte[] png = plot.png(recording);
+                charts.put(DIRECTORY + "/" + name, png);
+                Files.write(directory().resolve(name), png);
             } else {
                 // Removes a stale chart of an earlier report.
-                Files.deleteIfExists(directory().resolve(name + ".png"));
+                Files.deleteIfExists(directory().resolve(name));
             }
         }
         String text = MarkdownReport.of(recording);

@@ -8,11 +8,8 @@ import java.util.Locale;
 public final class ReportScenarios {
     public static final List<String> OPERATIONS = List.of("put", "get", "delete", "range", "txn", "lease");
 
-    /** The watch row with concurrent writers, whose events do not wait for one client's fsyncs. */
-    public static final String BUSY_WATCH = "w4-busy";
-
-    /** The ID prefix of the rows on the memory engine. */
-    public static final String MEMORY_ENGINE = "memory-";
+    /** The row whose throughput is fixed, so that only its latency and cost can be compared. */
+    public static final String FIXED_RATE = "w2-rate";
 
     /** The total number of keys, large enough to avoid contention between clients. */
     private static final int CURVE_KEYS = 100_000;
@@ -69,7 +66,7 @@ public final class ReportScenarios {
                 List.of("w1", "w2", "w3-capped", "w4-" + profile.watchers().get(0), "w5");
         return of(profile).stream()
                 .filter(row -> ids.contains(row.id()))
-                .map(row -> new WorkloadScenario(MEMORY_ENGINE + row.id(), row.arguments(), row.rounds()))
+                .map(row -> new WorkloadScenario("memory-" + row.id(), row.arguments(), row.rounds()))
                 .toList();
     }
 
@@ -89,7 +86,7 @@ public final class ReportScenarios {
         rows.add(new WorkloadScenario("w1-100", "W1 --workers=100 --ops=" + pairs, profile.variantRounds()));
         String sustained = seconds(profile.sustainedSeconds());
         rows.add(new WorkloadScenario("w2", "W2 --workers=20" + sustained, profile.longRounds()));
-        rows.add(new WorkloadScenario("w2-rate", "W2 --workers=20 --rate=2000" + sustained, profile.variantRounds()));
+        rows.add(new WorkloadScenario(FIXED_RATE, "W2 --workers=20 --rate=2000" + sustained, profile.variantRounds()));
         for (int watchers : profile.watchers()) {
             int puts = profile.share(Math.max(1_000, watchers / 5));
             rows.add(new WorkloadScenario(
@@ -100,8 +97,9 @@ public final class ReportScenarios {
                     String.format(Locale.ROOT, "W4 --watchers=%d --ops=%d --shared-prefix", watchers, shared),
                     rounds));
         }
+        // With concurrent writers, the events do not wait for one client's fsyncs.
         rows.add(new WorkloadScenario(
-                BUSY_WATCH,
+                "w4-busy",
                 "W4 --watchers=100 --streams=100 --shared-prefix --workers=50 --conns=4 --ops=" + profile.share(200),
                 rounds));
         rows.add(new WorkloadScenario("w5", "W5 --workers=10 --ops=" + pairs, rounds));

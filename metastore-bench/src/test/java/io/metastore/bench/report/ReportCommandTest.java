@@ -97,13 +97,14 @@ class ReportCommandTest {
                 .toList();
         assertThat(headings).isEqualTo(HEADINGS);
         assertThat(report).contains(MORE_HEADINGS.toArray(String[]::new));
-        assertThat(report).doesNotContain("PENDING", "TBD", "null", "NaN", "%s", "%d", "unknown");
+        assertThat(report).doesNotContain("PENDING", "TBD", "null", "NaN", "%s", "%d", "unknown", "{{", "\n@");
     }
 
     @Test
     void showsBothServersAndThePublishedResults() throws Exception {
         assertThat(fromRecorded())
-                .contains("| Large-scale load, PUT+GET pairs/s | 538 | 4,391 | 0.12 | 1,014.59 / 372.68 | 0.53 |")
+                .contains("| Large-scale load, PUT+GET pairs/s | 538 | 4,391 | 0.12 | 1,014.59 / 372.68 |\n")
+.doesNotContain("peedup over")
                 .contains(
                         "| Throughput, txn/s | 3,343 (2,229..4,457) | 5,559 | 0.40 | none; its pass threshold was 150 |")
                 .contains("metastore-bench workload W5 --workers=10 --ops=10");

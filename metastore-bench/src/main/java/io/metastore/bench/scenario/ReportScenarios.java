@@ -86,7 +86,8 @@ public final class ReportScenarios {
         rows.add(new WorkloadScenario("w1-100", "W1 --workers=100 --ops=" + pairs, profile.variantRounds()));
         String sustained = seconds(profile.sustainedSeconds());
         rows.add(new WorkloadScenario("w2", "W2 --workers=20" + sustained, profile.longRounds()));
-        rows.add(new WorkloadScenario(FIXED_RATE, "W2 --workers=20 --rate=2000" + sustained, profile.variantRounds()));
+        // One stall decides the p99 of an open loop, so this row needs as many rounds as the short ones.
+        rows.add(new WorkloadScenario(FIXED_RATE, "W2 --workers=20 --rate=2000" + sustained, rounds));
         for (int watchers : profile.watchers()) {
             int puts = profile.share(Math.max(1_000, watchers / 5));
             rows.add(new WorkloadScenario(

@@ -66,6 +66,14 @@ class ScenariosTest {
     }
 
     @Test
+    void theFixedRateRowHasFiveRounds() {
+        assertThat(ReportScenarios.of(Profile.STANDARD))
+                .filteredOn(row -> row.arguments().contains("--rate=2000"))
+                .extracting(WorkloadScenario::rounds)
+                .containsExactly(5);
+    }
+
+    @Test
     void everyScenarioAcceptsCorrectResponses() {
         Set<Dataset> loaded = new HashSet<>();
         List<Scenario> scenarios = Scenarios.defaults(SCALE);

@@ -21,16 +21,12 @@ const (
 	backupFile      = "backup.db"
 )
 
-type capacityConfig struct {
-	megabytes, size, nodes int
-	steady, compaction     time.Duration
-	backup, evict          bool
-	cgroup                 string
-}
-
 // capacity fills a cluster with Kubernetes objects and as much history, and maintains it under the load of its nodes.
 type capacity struct {
-	capacityConfig
+	megabytes, size, nodes int
+	steady, compaction time.Duration
+	backup bool
+
 	cluster *cluster
 	objects int
 	// victim is rebooted and replaced. The client calls only the others, if there are any.
@@ -43,14 +39,18 @@ type capacity struct {
 	hash *clientv3.HashKVResponse
 }
 
-func runCapacity(t *testbed, command []string, config capacityConfig) (err error) {
-	bytes := int64(config.megabytes) * 1_000_000
-	s := &capacity{capacityConfig: config, objects: max(replicas, int(bytes/2/meanObjectBytes))}
-	if s.cluster, err = newCluster(t, "m", config.size, withQuota(command, bytes)); err != nil {
+func runCapacity(t *testbed, o options) (err error) {
+	s := &capacity{
+		megabytes: o.number("megabytes"), size: o.number("members"), nodes: o.number("nodes"),
+		steady: o.seconds("seconds"), compaction: o.seconds("compaction-seconds"), backup: !o.isSet("no-backup"),
+	}
+	bytes := int64(s.megabytes) * 1_000_000
+	s.objects = max(replicas, int(bytes/2/meanObjectBytes))
+	if s.cluster, err = newCluster(t, "m", s.size, withQuota(o.server, bytes)); err != nil {
 		return err
 	}
 	s.cluster.dataTimeout = dataTimeout(bytes)
-	stopLimit, err := s.limitPageCache()
+	stopLimit, err := s.limitPageCache(o.text("cgroup"), o.isSet("evict"))
 	if err != nil {
 		return err
 	}
@@ -75,16 +75,16 @@ func runCapacity(t *testbed, command []string, config capacityConfig) (err error
 }
 
 // limitPageCache returns the function that ends the limit.
-func (s *capacity) limitPageCache() (func(), error) {
-	if s.cgroup != "" {
-		limit, err := cgroupLimit(s.cgroup)
+func (s *capacity) limitPageCache(cgroup string, evict bool) (func(), error) {
+	if cgroup != "" {
+		limit, err := cgroupLimit(cgroup)
 		if err == nil {
-			s.cluster.cgroup = s.cgroup
+			s.cluster.cgroup = cgroup
 			emit("cgroup-mib", float64(limit>>20))
 		}
 		return func() {}, err
 	}
-	if !s.evict {
+	if !evict {
 		return func() {}, nil
 	}
 	probe, err := os.Open(s.cluster.path(caFile))

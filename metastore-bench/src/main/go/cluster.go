@@ -12,8 +12,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-const clusterSize = 3
-
 // cluster runs the member processes, with the flags that kubeadm sets.
 type cluster struct {
 	*testbed

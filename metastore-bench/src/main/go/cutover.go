@@ -38,9 +38,9 @@ type cutover struct {
 	}
 }
 
-func runCutover(t *testbed, config pairConfig, apiServerProgram string) (err error) {
-	c := new(cutover)
-	if c.pair, err = startSource(t, config); err != nil {
+func runCutover(t *testbed, o options) (err error) {
+	c, apiServerProgram := new(cutover), o.text("kube-apiserver")
+	if c.pair, err = startSource(t, o); err != nil {
 		return err
 	}
 	if c.proxy, err = startProxy(c.source); err != nil {

@@ -31,8 +31,9 @@ type impact struct {
 }
 
 // measureImpact compares the source's write latency under a standby with that under a plain snapshot download.
-func measureImpact(t *testbed, config pairConfig, rate, backlog int, baseline time.Duration) error {
-	p, err := startSource(t, config)
+func measureImpact(t *testbed, o options) error {
+	rate, backlog, baseline := o.number("rate"), o.number("backlog"), o.seconds("seconds")
+	p, err := startSource(t, o)
 	if err != nil {
 		return err
 	}

@@ -21,8 +21,9 @@ type acknowledgement struct {
 }
 
 // measureLag writes to the source at a fixed rate, and times each revision's arrival at a watch on the standby.
-func measureLag(t *testbed, config pairConfig, rate int, duration time.Duration) error {
-	p, err := startSource(t, config)
+func measureLag(t *testbed, o options) error {
+	rate, duration := o.number("rate"), o.seconds("seconds")
+	p, err := startSource(t, o)
 	if err != nil {
 		return err
 	}

@@ -19,13 +19,6 @@ const (
 	keysPerMegabyte = 125
 )
 
-type pairConfig struct {
-	etcd                    string
-	metastore               []string // the launcher and its extra flags
-	sourceSize, standbySize int
-	megabytes               int
-}
-
 // pair is an etcd cluster and its MetaStore standby.
 type pair struct {
 	*testbed
@@ -36,10 +29,11 @@ type pair struct {
 }
 
 // startSource starts and fills the source. The standby is not running yet.
-func startSource(t *testbed, config pairConfig) (p *pair, err error) {
+func startSource(t *testbed, o options) (p *pair, err error) {
+	megabytes, standbySize := o.number("megabytes"), o.number("members")
 	const quota = "--quota-backend-bytes=8589934592"
-	p = &pair{testbed: t, dataTimeout: waitTimeout + time.Duration(config.megabytes)*time.Second}
-	if p.source, err = newCluster(t, "source", config.sourceSize, []string{config.etcd, quota}); err != nil {
+	p = &pair{testbed: t, dataTimeout: waitTimeout + time.Duration(megabytes)*time.Second}
+	if p.source, err = newCluster(t, "source", o.number("source-members"), []string{o.text("etcd"), quota}); err != nil {
 		return nil, err
 	}
 	if err = p.source.start(p.source.members...); err != nil {
@@ -48,17 +42,17 @@ func startSource(t *testbed, config pairConfig) (p *pair, err error) {
 	if p.sourceClient, err = p.source.connect(p.source.members...); err != nil {
 		return nil, err
 	}
-	if err = emitMean("prefill-ms", 1, func() error { return p.prefill(config.megabytes) }); err != nil {
+	if err = emitMean("prefill-ms", 1, func() error { return p.prefill(megabytes) }); err != nil {
 		return nil, err
 	}
-	command := slices.Concat(config.metastore[:1], []string{
+	command := slices.Concat(o.server[:1], []string{
 		quota,
 		"--standby-of=" + strings.Join(clientURLs(p.source.members), ","),
 		"--standby-cacert=" + t.path(caFile),
 		"--standby-cert=" + t.path(certFile),
 		"--standby-key=" + t.path(keyFile),
-	}, config.metastore[1:])
-	if p.standby, err = newCluster(t, "standby", config.standbySize, command); err != nil {
+	}, o.server[1:])
+	if p.standby, err = newCluster(t, "standby", standbySize, command); err != nil {
 		return nil, err
 	}
 	return p, nil

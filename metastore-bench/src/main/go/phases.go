@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -12,22 +13,17 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-type roundConfig struct {
-	objects, objectBytes int
-	interval             time.Duration // between steady updates, and between steady reads
-	steadySeconds        int
-	ageSeconds           int // of steady load before the warm phase, including the steady phase
-	divisor              int
-	size                 int // of the cluster
-	changes              int // of the leader, in each phase that measures them
-}
-
 // round runs phases on one cluster. docs/benchmarks.md describes them.
 type round struct {
 	registry
-	roundConfig
-	cluster *cluster
-	served  servedLoad
+	cluster       *cluster
+	served        servedLoad
+	interval      time.Duration // between steady updates, and between steady reads
+	steadySeconds int
+	ageSeconds    int // of steady load before the warm phase, including the steady phase
+	divisor       int
+	size          int // of the cluster
+	changes       int // of the leader, in each phase that measures them
 }
 
 // servedLoad accumulates consecutive phases of the steady load.
@@ -36,12 +32,18 @@ type servedLoad struct {
 	updates, reads samples
 }
 
-func runRound(t *testbed, command, names []string, config roundConfig) error {
-	bytes := int64(config.objects) * int64(config.objectBytes)
+func runRound(t *testbed, o options) error {
+	r := &round{
+		interval: time.Second / time.Duration(o.number("rate")), steadySeconds: o.number("seconds"), ageSeconds: o.number("age"),
+		divisor: o.number("divisor"), size: o.number("members"), changes: o.number("leader-changes"),
+	}
+	r.pods, r.podBytes = r.count(o.number("objects")), o.number("size")
+	command, names := o.server, strings.Split(o.text("phases"), ",")
+	bytes := int64(o.number("objects")) * int64(r.podBytes)
 	if slices.Contains(names, "fill") {
 		command = withQuota(command, bytes)
 	}
-	c, err := newCluster(t, "m", config.size, command)
+	c, err := newCluster(t, "m", r.size, command)
 	if err != nil {
 		return err
 	}
@@ -54,8 +56,7 @@ func runRound(t *testbed, command, names []string, config roundConfig) error {
 		return err
 	}
 	defer client.Close()
-	r := &round{cluster: c, roundConfig: config}
-	r.registry = registry{client: client, pods: r.count(config.objects), podBytes: config.objectBytes}
+	r.cluster, r.client = c, client
 	phases := map[string]func() error{
 		"pause": r.pause, "idle": r.idle, "first-calls": r.firstCalls, "load": r.load,
 		"steady": r.steady, "age": r.age, "warm": r.warm, "list": r.list,

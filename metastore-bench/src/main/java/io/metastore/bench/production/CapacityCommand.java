@@ -80,15 +80,7 @@ public final class CapacityCommand extends DriverCommand {
         List<String> notes = prepare(List.of(server));
         Map<String, String> figures = runOnce(
                 server,
-                "-scenario=capacity",
-                "-megabytes=" + megabytes,
-                "-members=" + members,
-                "-nodes=" + nodes,
-                "-seconds=" + seconds,
-                "-compaction=" + compactionSeconds + "s",
-                "-backup=" + !noBackup,
-                "-evict=" + evict,
-                "-cgroup=" + (cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath()));
+"--cgroup=" + (cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath()));
         String failed = figures.getOrDefault("failed-requests", Numbers.NOT_MEASURED);
         notes.add("members: " + members + "; nodes: " + nodes + "; data: " + figures.get("fill-mb")
                 + " MB; failed requests: " + failed);

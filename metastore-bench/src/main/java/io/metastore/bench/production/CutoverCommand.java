@@ -48,10 +48,7 @@ public final class CutoverCommand extends DriverCommand {
         List<String> notes = prepare(List.of(etcd(), metastore(), apiServer));
         Map<String, String> figures = runOnce(
                 metastore(),
-                "-scenario=cutover",
-                "-etcd=" + etcd().binary(),
-                "-kube-apiserver=" + apiServer.binary(),
-                "-megabytes=" + megabytes);
+"--etcd=" + etcd().binary(), "--kube-apiserver=" + apiServer.binary(), "--members=3", "--source-members=3");
         List<List<String>> rows = ROWS.stream()
                 .map(row -> List.of(row.label(), figures.getOrDefault(row.figure(), Numbers.NOT_MEASURED)))
                 .toList();

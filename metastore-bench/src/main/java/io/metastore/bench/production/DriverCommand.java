@@ -1,5 +1,6 @@
 package io.metastore.bench.production;
 
+import picocli.CommandLine.Model.OptionSpec;
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
@@ -101,18 +102,28 @@ abstract class DriverCommand implements Callable<Integer> {
         return notes;
     }
 
-    List<String> driverArguments(ServerProgram server, String... flags) {
-        List<String> arguments = new ArrayList<>(List.of("-dir=" + servers.workDir.toAbsolutePath(), "-port=" + port));
-        arguments.addAll(List.of(flags));
-        arguments.add(server.binary().toString());
+    /**
+     * Passes every number and switch of this command under its option's name, so that the driver declares none.
+     *
+     * @param derived further options, such as resolved paths
+     */
+    List<String> driverArguments(ServerProgram server, String... derived) {
+        List<String> arguments = new ArrayList<>(List.of(spec.name(), "--work-dir=" + servers.workDir.toAbsolutePath()));
+        arguments.addAll(List.of(derived));
+        for (OptionSpec option : spec.options()) {
+            if (option.type().isPrimitive()) {
+                arguments.add(option.longestName() + "=" + option.<Object>getValue());
+            }
+        }
+        arguments.addAll(List.of("--", server.binary().toString()));
         arguments.addAll(server.extraArguments());
         return arguments;
     }
 
     /** Runs the driver once, and returns its formatted figures by name. */
-    Map<String, String> runOnce(ServerProgram server, String... flags) throws IOException {
+    Map<String, String> runOnce(ServerProgram server, String... derived) throws IOException {
         Map<String, String> figures = new HashMap<>();
-        driver().run(driverArguments(server, flags), (figure, value) -> {
+        driver().run(driverArguments(server, derived), (figure, value) -> {
             log(figure + " " + value);
             figures.put(figure, value == Math.rint(value) ? Numbers.format("%,.0f", value) : Numbers.text(value));
         });

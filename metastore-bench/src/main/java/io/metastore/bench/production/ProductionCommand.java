@@ -215,14 +215,6 @@ public final class ProductionCommand extends DriverCommand {
                 .toList();
         return driverArguments(
                 program,
-                "-phases=" + String.join(",", selected),
-                "-divisor=" + (shortForm ? 10 : 1),
-                "-objects=" + objects,
-                "-size=" + size,
-                "-updates=" + rate,
-                "-seconds=" + seconds,
-                "-age=" + ageSeconds(),
-                "-members=" + members,
-                "-leader-changes=" + leaderChanges);
+"--phases=" + String.join(",", selected), "--divisor=" + (shortForm ? 10 : 1), "--age=" + ageSeconds());
     }
 }

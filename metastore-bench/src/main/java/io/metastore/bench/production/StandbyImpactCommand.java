@@ -57,14 +57,7 @@ public final class StandbyImpactCommand extends DriverCommand {
         notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB, with a backlog of " + backlog);
         Map<String, String> figures = runOnce(
                 metastore(),
-                "-scenario=impact",
-                "-etcd=" + etcd().binary(),
-                "-source-members=" + sourceMembers,
-                "-members=" + members,
-                "-megabytes=" + megabytes,
-                "-backlog=" + backlog,
-                "-rate=" + rate,
-                "-duration=" + seconds + "s");
+"--etcd=" + etcd().binary());
         List<List<String>> rows = PHASES.stream()
                 .map(phase -> row(phase, phase, FIGURES, figures))
                 .toList();

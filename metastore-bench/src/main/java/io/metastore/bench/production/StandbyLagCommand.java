@@ -63,13 +63,7 @@ public final class StandbyLagCommand extends DriverCommand {
         notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB");
         Map<String, String> figures = runOnce(
                 standby,
-                "-scenario=standby",
-                "-etcd=" + etcd().binary(),
-                "-source-members=" + sourceMembers,
-                "-members=" + members,
-                "-megabytes=" + megabytes,
-                "-rate=" + rate,
-                "-duration=" + seconds + "s");
+"--etcd=" + etcd().binary());
         notes.add("put p99 on etcd, ms: " + figures.get("put-p99-ms"));
         notes.add("CPU per standby member, millicores: " + figures.get("standby-millicores"));
         List<List<String>> rows = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.metastore.bench.production;
 
+import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.bench.CommandRun;
@@ -64,7 +65,7 @@ class ProductionCommandTest {
         run("", "--rounds=1", "--phases=failover,list", "--metastore-arg=--storage-engine=memory");
 
         List<String> calls = Files.readAllLines(dir.resolve("driver.calls"));
-        assertThat(calls).hasSize(2).allMatch(call -> call.contains(" -phases=load,list,failover -divisor=1 "));
+        assertThat(calls).hasSize(2).allMatch(call -> call.contains(" --phases=load,list,failover --divisor=1 "));
         assertThat(calls.get(0)).endsWith("/etcd");
         assertThat(calls.get(1)).endsWith("/metastore --storage-engine=memory");
     }
@@ -80,8 +81,8 @@ class ProductionCommandTest {
 
         assertThat(Files.readAllLines(dir.resolve("driver.calls")))
                 .hasSize(2)
-                .allMatch(call -> call.contains(" -phases=pause,first-calls,load,steady,age,warm "))
-                .allMatch(call -> call.contains(" -age=" + age + " "));
+                .allMatch(call -> call.contains(" --phases=pause,first-calls,load,steady,age,warm "))
+                .allMatch(call -> call.contains(" --age=" + age + " "));
         assertThat(run.out())
                 .containsSubsequence(
                         "warm-up: the first " + age + " s of the steady load",
@@ -105,8 +106,8 @@ class ProductionCommandTest {
 
         assertThat(Files.readAllLines(dir.resolve("driver.calls")))
                 .hasSize(3)
-                .allMatch(call -> call.contains("-phases=load,snapshot,scans,"))
-                .allMatch(call -> call.contains(" -objects=7 -size=8 -updates=9 -seconds=10 "));
+                .allMatch(call -> call.contains(" --phases=load,snapshot,scans,"))
+                .allMatch(call -> call.contains(" --objects=7 --size=8 --rate=9 --seconds=10 "));
         assertThat(run.out()).contains("| scans: read p99, ms | 1.00 | 2.00 | 2.00 | 3.00 | 0.67 |");
     }
 
@@ -116,7 +117,7 @@ class ProductionCommandTest {
 
         assertThat(Files.readAllLines(dir.resolve("driver.calls")))
                 .hasSize(2)
-                .allMatch(call -> call.contains(" -phases=fill,steady,reboot,churn "));
+                .allMatch(call -> call.contains(" --phases=fill,steady,reboot,churn "));
         assertThat(run.out()).contains("| fill: bytes written per byte of data | 1.00 | 2.00 | 2.00 |");
     }
 
@@ -143,8 +144,42 @@ class ProductionCommandTest {
                 "--metastore=" + script("metastore", ""),
                 "--work-dir=" + dir));
 
-        assertThat(Files.readString(dir.resolve("driver.calls"))).contains(" -evict=true ");
+        assertThat(Files.readString(dir.resolve("driver.calls"))).contains(" --evict=true ");
         assertThat(run.out()).contains("page cache: the members' files were evicted 4.5");
+    }
+
+    /** The driver has no defaults, and panics if it reads an option that its command did not pass. */
+    @ParameterizedTest
+    @CsvSource({
+        "production, main phases",
+        "capacity, main capacity",
+        "cutover, main pair cutover",
+        "standby, main pair lag",
+        "standby-impact, main pair impact"
+    })
+    void passesEveryOptionThatTheDriverReads(String command, String sources) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(
+                command,
+                "--driver=" + script("driver", "echo \"$@\" >\"$0.calls\"; echo failed-requests 0"),
+                "--metastore=" + script("metastore", ""),
+                "--work-dir=" + dir));
+        if (!command.equals("capacity")) {
+            arguments.add("--etcd=" + script("etcd", ""));
+        }
+        if (command.equals("cutover")) {
+            arguments.add("--kube-apiserver=" + script("kube-apiserver", ""));
+        }
+
+        assertThat(CommandRun.of(arguments).exitCode()).isZero();
+        for (String source : sources.split(" ", -1)) {
+            String[] options = Pattern.compile("\\bo\\.\\w+\\(\"([a-z-]+)\"\\)")
+                    .matcher(Files.readString(Path.of("src/main/go", source + ".go")))
+                    .results()
+                    .map(option -> " --" + option.group(1) + "=")
+                    .toArray(String[]::new);
+            assertThat(options).isNotEmpty();
+            assertThat(Files.readString(dir.resolve("driver.calls"))).startsWith(command + " ").contains(options);
+        }
     }
 
     @Test
@@ -158,8 +193,8 @@ class ProductionCommandTest {
 
         assertThat(Files.readAllLines(dir.resolve("driver.calls")))
                 .hasSize(2)
-                .allMatch(call -> call.contains(" -phases=leader-kill,leader-freeze,leader-stop,move-leader "))
-                .allMatch(call -> call.contains(" -members=5 -leader-changes=30 "));
+                .allMatch(call -> call.contains(" --phases=leader-kill,leader-freeze,leader-stop,move-leader "))
+                .allMatch(call -> call.contains(" --members=5 --leader-changes=30 "));
         assertThat(run.out())
                 .contains("| leader-kill: slowest call of the median change, ms | 1.00 | 2.00 | 2.00 |")
                 .contains("| leader-stop, clients of all members: failed calls | 0 | 0 | - |");

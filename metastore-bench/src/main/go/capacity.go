@@ -62,7 +62,7 @@ func runCapacity(t *testbed, o options) (err error) {
 	if err := s.fill(); err != nil {
 		return fmt.Errorf("fill: %w", err)
 	}
-	if err := s.maintain(); err != nil {
+	if err := s.cluster.whileWatching(s.running, s.client, s.maintain); err != nil {
 		return err
 	}
 	emit("failed-requests", float64(s.failures))
@@ -87,11 +87,7 @@ func (s *capacity) limitPageCache(cgroup string, evict bool) (func(), error) {
 	if !evict {
 		return func() {}, nil
 	}
-	probe, err := os.Open(s.cluster.path(caFile))
-	if err != nil {
-		return nil, err
-	}
-	if err := errors.Join(evictCleanPages(probe), probe.Close()); err != nil {
+	if err := forEachFile(s.cluster.path(caFile), evictCleanPages); err != nil {
 		return nil, fmt.Errorf("cannot evict files from the page cache: %w", err)
 	}
 	var dirs []string
@@ -156,23 +152,8 @@ func (s *capacity) fill() error {
 	return err
 }
 
-// maintain runs the steps beside regular compactions and a watch on each running member.
+// maintain runs the steps beside regular compactions.
 func (s *capacity) maintain() error {
-	var watching atomic.Int64
-	for _, m := range s.running {
-		client, err := s.cluster.connect(m)
-		if err != nil {
-			return err
-		}
-		defer client.Close()
-		watching.Add(1)
-		go func() {
-			if err := watchUntil(client, endMarker); err != nil && client.Ctx().Err() == nil {
-				s.cluster.fail(fmt.Errorf("the watch on %s: %w", m.name, err))
-			}
-			watching.Add(-1)
-		}()
-	}
 	if err := s.underLoad("first-compaction", func() error { return s.history.compact("first-compaction-ms") }); err != nil {
 		return err
 	}
@@ -184,12 +165,7 @@ func (s *capacity) maintain() error {
 		return err
 	}
 	s.failures += <-compactionFailures
-	return retry(time.Second, func() error {
-		if watching.Load() == 0 {
-			return nil
-		}
-		return errors.Join(errors.New("a watch did not receive the last write"), errorOf(do(s.client, clientv3.OpPut(endMarker, ""))))
-	})
+	return nil
 }
 
 func (s *capacity) steps() error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"syscall"
 	"time"
 
@@ -60,7 +59,7 @@ func (r *round) measureChange(change leaderChange, prefix string) ([]*callLog, e
 	if err != nil {
 		return nil, err
 	}
-	survivors := r.othersThan(leader)
+	survivors := r.cluster.without(leader)
 	observer, err := r.cluster.connect(survivors[0])
 	if err != nil {
 		return nil, err
@@ -117,10 +116,6 @@ func (r *round) measureChange(change leaderChange, prefix string) ([]*callLog, e
 	return logs, verifyPuts(observer, prefix, before.Header.Revision, callers)
 }
 
-func (r *round) othersThan(m *member) []*member {
-	return slices.DeleteFunc(slices.Clone(r.cluster.members), func(other *member) bool { return other == m })
-}
-
 func (r *round) moveLeader(leader *member) error {
 	client, err := r.cluster.connect(leader)
 	if err != nil {
@@ -129,7 +124,7 @@ func (r *round) moveLeader(leader *member) error {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	target, err := client.Status(ctx, r.othersThan(leader)[0].clientURL())
+	target, err := client.Status(ctx, r.cluster.without(leader)[0].clientURL())
 	if err == nil {
 		_, err = client.MoveLeader(ctx, target.Header.MemberId)
 	}

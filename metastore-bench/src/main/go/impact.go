@@ -16,7 +16,6 @@ import (
 )
 
 const (
-	impactLeaseSeconds = 5
 	backlogValueBytes  = 1000
 	backlogWriters     = 200
 )
@@ -67,7 +66,7 @@ func (b *impact) phase(name string, action func() error) func() error {
 	return func() error {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
-		leases, err := b.holdLeases(ctx)
+		leases, err := keepLeases(ctx, b.clients)
 		if err != nil {
 			return err
 		}
@@ -93,23 +92,6 @@ func (b *impact) phase(name string, action func() error) func() error {
 func (b *impact) put(n int) error {
 	_, err := do(b.clients[n%len(b.clients)], clientv3.OpPut(fmt.Sprintf("/load/%05d", n%lagKeys), randomLetters(heartbeatBytes)))
 	return err
-}
-
-func (b *impact) holdLeases(ctx context.Context) (leases []clientv3.LeaseID, err error) {
-	granting, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	for _, client := range b.clients {
-		lease, err := client.Grant(granting, impactLeaseSeconds)
-		if err != nil {
-			return nil, err
-		}
-		// The client keeps renewing although nobody reads the responses.
-		if _, err := client.KeepAlive(ctx, lease.ID); err != nil {
-			return nil, err
-		}
-		leases = append(leases, lease.ID)
-	}
-	return leases, nil
 }
 
 // saveSnapshots repeats the download, so that its percentiles have enough samples.
@@ -152,15 +134,8 @@ func (b *impact) catchUp() error {
 
 // awaitVerified polls the metrics, because starting the status command would take CPU from the source.
 func (b *impact) awaitVerified(revision int64) error {
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: b.tls}, Timeout: requestTimeout}
-	defer client.CloseIdleConnections()
 	return retryFor(b.dataTimeout, time.Second/2, func() error {
-		response, err := client.Get(b.standby.members[0].clientURL() + "/metrics")
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		metrics, err := io.ReadAll(response.Body)
+		metrics, err := b.request(http.MethodGet, b.standby.members[0].clientURL()+"/metrics", nil)
 		if match := verifiedRevision.FindSubmatch(metrics); match != nil {
 			if verified, _ := strconv.ParseFloat(string(match[1]), 64); int64(verified) >= revision {
 				return nil

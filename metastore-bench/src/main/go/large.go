@@ -117,7 +117,7 @@ func (r *round) keys() error {
 	})
 }
 
-func (r *round) requireAll(listed int) error {
+func (r registry) requireAll(listed int) error {
 	if listed != r.pods {
 		return fmt.Errorf("listed %d pods instead of %d", listed, r.pods)
 	}

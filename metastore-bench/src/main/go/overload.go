@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -10,7 +11,7 @@ import (
 const (
 	overloadDeadline     = time.Second
 	overloadLeases       = 10
-	overloadLeaseSeconds = 5
+	keptLeaseSeconds = 5
 )
 
 // overload offers twice the peak rate of updates, each with a deadline, while another client keeps leases alive.
@@ -31,7 +32,7 @@ func (r *round) overload() error {
 	if err != nil {
 		return err
 	}
-	leases, err := keepLeases(ctx, holder)
+	leases, err := keepLeases(ctx, slices.Repeat([]*clientv3.Client{holder}, overloadLeases))
 	if err != nil {
 		return err
 	}
@@ -81,10 +82,12 @@ func (r *round) offer(perSecond float64) (offered, goodput float64) {
 	return float64(sent) / duration.Seconds(), float64(sent-len(result.failures)) / time.Since(start).Seconds()
 }
 
-// keepLeases grants leases and renews them until the context is done.
-func keepLeases(ctx context.Context, client *clientv3.Client) (ids []clientv3.LeaseID, err error) {
-	for range overloadLeases {
-		lease, err := client.Grant(ctx, overloadLeaseSeconds)
+// keepLeases grants a lease through each client, and renews it until the context is done.
+func keepLeases(ctx context.Context, clients []*clientv3.Client) (ids []clientv3.LeaseID, err error) {
+	granting, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	for _, client := range clients {
+		lease, err := client.Grant(granting, keptLeaseSeconds)
 		if err != nil {
 			return nil, err
 		}

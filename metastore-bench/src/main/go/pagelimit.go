@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -48,16 +49,22 @@ func evictUntil(ctx context.Context, dirs []string) float64 {
 		case <-pause.C:
 		}
 		for _, dir := range dirs {
-			// The members delete files meanwhile.
-			_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-				if err == nil && entry.Type().IsRegular() {
-					if file, err := os.Open(path); err == nil {
-						_ = evictCleanPages(file)
-						file.Close()
-					}
-				}
-				return nil
-			})
+			_ = forEachFile(dir, evictCleanPages) // The members delete files meanwhile.
 		}
 	}
+}
+
+// forEachFile continues after an error, and returns all errors.
+func forEachFile(dir string, action func(*os.File) error) (errs error) {
+	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() {
+			var file *os.File
+			if file, err = os.Open(path); err == nil {
+				err = errors.Join(action(file), file.Close())
+			}
+		}
+		errs = errors.Join(errs, err)
+		return nil
+	})
+	return errs
 }

@@ -148,16 +148,7 @@ func (r *round) warm() error {
 
 // serve runs the steady load with a watch on each member, adds it to r.served, and emits the total.
 func (r *round) serve(phase, latencyPrefix string, seconds int) error {
-	watchResults := make(chan error, r.size)
-	for _, m := range r.cluster.members {
-		client, err := r.cluster.connect(m)
-		if err != nil {
-			return err
-		}
-		defer client.Close()
-		go func() { watchResults <- watchUntil(client, endMarker) }()
-	}
-
+	return r.cluster.whileWatching(r.cluster.members, r.client, func() error {
 	if r.served.since.at.IsZero() {
 		r.served.since = sampleUsage(r.cluster)
 	}
@@ -167,19 +158,8 @@ func (r *round) serve(phase, latencyPrefix string, seconds int) error {
 	r.served.reads.add(reads)
 	r.served.updates.emit(latencyPrefix + "update")
 	r.served.reads.emit(latencyPrefix + "read")
-
-	// The marker is written repeatedly, because on a slow machine a watch may not have been created yet.
-	err := retry(20*time.Millisecond, func() error {
-		if len(watchResults) == r.size {
-			return nil
-		}
-		_, err := do(r.client, clientv3.OpPut(endMarker, ""))
-		return errors.Join(errors.New("a watch did not receive the last write"), err)
+	return errors.Join(updates.err(), reads.err())
 	})
-	for range len(watchResults) {
-		err = errors.Join(err, <-watchResults)
-	}
-	return errors.Join(updates.err(), reads.err(), err)
 }
 
 func (r *round) list() error {

@@ -2,10 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"syscall"
@@ -33,17 +30,7 @@ func (c *cluster) reboot(m *member) error {
 	if err := m.process.stop(syscall.SIGKILL); err != nil {
 		return err
 	}
-	err := filepath.WalkDir(c.path(m.name), func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() {
-			return err
-		}
-		file, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		return errors.Join(dropFromPageCache(file), file.Close())
-	})
-	if err != nil {
+	if err := forEachFile(c.path(m.name), dropFromPageCache); err != nil {
 		return err
 	}
 	return emitMean("reboot-ms", 1, func() error { return c.start(m) })

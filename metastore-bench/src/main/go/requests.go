@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand"
+	"sync/atomic"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -111,10 +112,36 @@ func (r registry) listPods() error {
 		}
 		from = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
 	}
-	if listed != r.pods {
-		return fmt.Errorf("listed %d pods instead of %d", listed, r.pods)
+	return r.requireAll(listed)
+}
+
+// whileWatching runs the action beside a watch on each member. The run fails if a watch misses a write.
+func (c *cluster) whileWatching(members []*member, writer *clientv3.Client, action func() error) error {
+	var finished atomic.Int64
+	for _, m := range members {
+		client, err := c.connect(m)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		go func() {
+			if err := watchUntil(client, endMarker); err == nil {
+				finished.Add(1)
+			} else if client.Ctx().Err() == nil {
+				c.fail(fmt.Errorf("the watch on %s: %w", m.name, err))
+			}
+		}()
 	}
-	return nil
+	if err := action(); err != nil {
+		return err
+	}
+	// The marker is written repeatedly, because on a slow machine a watch may not have been created yet.
+	return retry(20*time.Millisecond, func() error {
+		if int(finished.Load()) == len(members) {
+			return nil
+		}
+		return errors.Join(errors.New("a watch did not receive the last write"), errorOf(do(writer, clientv3.OpPut(endMarker, ""))))
+	})
 }
 
 // watchUntil watches the registry until the key is written. Each write is one event, so revisions must be consecutive.

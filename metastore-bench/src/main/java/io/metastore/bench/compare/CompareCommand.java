@@ -1,5 +1,6 @@
 package io.metastore.bench.compare;
 
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
@@ -26,40 +27,27 @@ import picocli.CommandLine.Spec;
         description = "Measures MetaStore and etcd, or another MetaStore build, alternately. Prints the ratios"
                 + " as Markdown, worst first.",
         mixinStandardHelpOptions = true)
-public final class CompareCommand implements Callable<Integer> {
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
-
+public final class CompareCommand extends BenchCommand {
     @Mixin
     private final CompareOptions options = new CompareOptions();
 
     @Override
-    public Integer call() throws IOException {
-        PrintWriter out = spec.commandLine().getOut();
-        List<RowGroup> groups;
-        List<ServerProgram> programs;
-        Set<String> chosen;
-        try {
+    protected int run(PrintWriter out) throws IOException {
             options.check();
-            groups = groups();
+List<RowGroup> groups = groups();
             List<String> defaults = options.listRows ? List.of("*") : List.of(Scenarios.APPLICATION, Scenarios.SWEEP);
-            chosen = RowSelection.select(
+Set<String> chosen = RowSelection.select(
                     groups.stream().flatMap(group -> group.ids().stream()).toList(),
                     options.rows.isEmpty() ? defaults : options.rows);
             if (options.listRows) {
                 chosen.forEach(out::println);
-                out.flush();
                 return 0;
             }
-            programs = List.of(
+List<ServerProgram> programs = List.of(
                     options.baseline == null
                             ? ServerProgram.of("etcd", options.etcd, List.of(), options.etcdArguments)
                             : ServerProgram.of("baseline", options.baseline, List.of(), options.etcdArguments),
                     options.servers.metastore());
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
-        }
         long startNanos = System.nanoTime();
         try (ServerLauncher launcher = options.launcher(programs)) {
             Map<String, Object> environment = describe(launcher);
@@ -75,7 +63,6 @@ public final class CompareCommand implements Callable<Integer> {
                 }
             }
             out.print(report.toMarkdown());
-            out.flush();
             return report.failed() ? 1 : 0;
         }
     }

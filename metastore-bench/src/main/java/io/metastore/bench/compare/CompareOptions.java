@@ -1,5 +1,8 @@
 package io.metastore.bench.compare;
 
+import io.metastore.bench.driver.Window;
+import static io.metastore.bench.measure.Numbers.requireRange;
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
@@ -162,12 +165,16 @@ final class CompareOptions {
         return new ServerLauncher(servers.workDir, quotaBytes, connections, programs);
     }
 
+    Window warmUpWindow(int inFlight) {
+        return new Window(inFlight, Duration.ZERO, warmup(Timing.LONG));
+    }
+
     Duration window(Timing timing) {
-        return seconds(Objects.requireNonNullElse(windowSeconds, timing.window));
+        return Numbers.duration(Objects.requireNonNullElse(windowSeconds, timing.window));
     }
 
     Duration lead(Timing timing) {
-        return seconds(Objects.requireNonNullElse(leadSeconds, timing.lead));
+        return Numbers.duration(Objects.requireNonNullElse(leadSeconds, timing.lead));
     }
 
     /** Returns the pause after resuming a server. It is short, because the server's work in it is not measured. */
@@ -176,7 +183,7 @@ final class CompareOptions {
     }
 
     Duration warmup(Timing timing) {
-        return seconds(Objects.requireNonNullElse(warmupSeconds, timing.warmup));
+        return Numbers.duration(Objects.requireNonNullElse(warmupSeconds, timing.warmup));
     }
 
     int retries(Timing timing) {
@@ -191,34 +198,23 @@ final class CompareOptions {
         if (etcd != null && baseline != null) {
             throw new IllegalArgumentException("--etcd and --baseline cannot be combined");
         }
-        checkRange("--alternations", alternations, 1, 1_000);
-        checkRange("--retries", retries, 0, 1_000);
-        checkRange("--starts", starts, 1, 100);
-        checkRange("--quiet-wait-seconds", quietWaitSeconds, 0, 3_600);
-        checkRange("--window-seconds", windowSeconds, 0, 3_600);
-        checkRange("--lead-seconds", leadSeconds, 0, 3_600);
-        checkRange("--warmup-seconds", warmupSeconds, 0, 3_600);
-        checkRange("--data-scale", dataScale, 0.001, 100);
-        checkRange("--churn-seconds", churnSeconds, 1, 86_400);
-        checkRange("--connections", connections, 1, 1_000);
+        requireRange("--alternations", alternations, 1, 1_000);
+        requireRange("--retries", retries, 0, 1_000);
+        requireRange("--starts", starts, 1, 100);
+        requireRange("--quiet-wait-seconds", quietWaitSeconds, 0, 3_600);
+        requireRange("--window-seconds", windowSeconds, 0, 3_600);
+        requireRange("--lead-seconds", leadSeconds, 0, 3_600);
+        requireRange("--warmup-seconds", warmupSeconds, 0, 3_600);
+        requireRange("--data-scale", dataScale, 0.001, 100);
+        requireRange("--churn-seconds", churnSeconds, 1, 86_400);
+        requireRange("--connections", connections, 1, 1_000);
         checkGigabytes(snapshotGigabytes);
         checkGigabytes(defragGigabytes);
-    }
-
-    private static void checkRange(String option, @Nullable Number value, Number min, Number max) {
-        if (value != null && !(value.doubleValue() >= min.doubleValue() && value.doubleValue() <= max.doubleValue())) {
-            throw new IllegalArgumentException(option + " must be " + min + " to " + max + ", not " + value);
-        }
     }
 
     private static void checkGigabytes(double gigabytes) {
         if (!(gigabytes > 0 && gigabytes <= 100)) {
             throw new IllegalArgumentException("the size must be above 0 and at most 100 gigabytes: " + gigabytes);
         }
-    }
-
-    private static Duration seconds(double seconds) {
-
-        return Duration.ofNanos((long) (seconds * 1e9));
     }
 }

@@ -23,7 +23,7 @@ final class ConcurrentPuts {
     private ConcurrentPuts() {}
 
     static LoadResult warmUp(Loads loads, CompareOptions options) {
-        return loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
+        return loads.put(options.warmUpWindow(IN_FLIGHT))
                 .orThrow();
     }
 

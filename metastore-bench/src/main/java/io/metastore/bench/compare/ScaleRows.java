@@ -95,7 +95,7 @@ final class ScaleRows {
         ServerLauncher.progress(String.format(
                 Locale.ROOT, "%s filled with %d keys, %.0f/s", server.program().name(), keys, filled.perSecond()));
         Pause.millis(Duration.ofSeconds(SETTLE_SECONDS).toMillis());
-        Window warm = new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG));
+        Window warm = options.warmUpWindow(IN_FLIGHT);
         Window plan = new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG));
         loads.put(warm).orThrow();
         List<Double> puts = repeated(() -> loads.put(plan));

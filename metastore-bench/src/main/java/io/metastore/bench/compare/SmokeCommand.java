@@ -1,5 +1,6 @@
 package io.metastore.bench.compare;
 
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Spec;
         description = "Starts MetaStore and runs every workload briefly. Fails on any error or lost event, and"
                 + " with --etcd on throughput far below etcd's.",
         mixinStandardHelpOptions = true)
-public final class SmokeCommand implements Callable<Integer> {
+public final class SmokeCommand extends BenchCommand {
     private static final List<String> WORKLOADS = List.of(
             "W1 --workers=50 --ops=40",
             "W1 --workers=10 --ops=40 --client=jetcd --warmup-seconds=0",
@@ -46,10 +47,6 @@ public final class SmokeCommand implements Callable<Integer> {
 
     private static final long QUOTA_BYTES = 2L << 30;
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
-
     @Mixin
     private final ServerOptions servers = new ServerOptions();
 
@@ -60,17 +57,10 @@ public final class SmokeCommand implements Callable<Integer> {
     private @Nullable Path report;
 
     @Override
-    public Integer call() throws IOException {
-        PrintWriter out = spec.commandLine().getOut();
-        ServerProgram program;
-        Optional<ServerProgram> etcdProgram;
-        try {
-            program = servers.metastore();
-            etcdProgram = Optional.ofNullable(etcd)
+    protected int run(PrintWriter out) throws IOException {
+ServerProgram program = servers.metastore();
+Optional<ServerProgram> etcdProgram = Optional.ofNullable(etcd)
                     .map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
-        }
         TestReport outcome = new TestReport("load-test");
         try (ServerLauncher launcher = new ServerLauncher(servers.workDir, QUOTA_BYTES, 1, List.of(program))) {
             ServerUnderTest server = ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher);
@@ -91,7 +81,6 @@ public final class SmokeCommand implements Callable<Integer> {
             outcome.write(report);
         }
         out.println(outcome.summary());
-        out.flush();
         return outcome.failed() == 0 ? 0 : 1;
     }
 

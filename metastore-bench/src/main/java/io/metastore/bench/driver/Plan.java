@@ -1,5 +1,6 @@
 package io.metastore.bench.driver;
 
+import io.metastore.bench.measure.Numbers;
 import java.time.Duration;
 import java.util.Locale;
 
@@ -14,9 +15,7 @@ public record Plan(int workers, long operationsPerWorker, Duration time, double 
     private static final long MAX_OPERATIONS = 1_000_000_000;
 
     public Plan {
-        if (workers < 1 || workers > 1_000_000) {
-            throw new IllegalArgumentException("workers must be 1 to 1000000, not " + workers);
-        }
+Numbers.requireRange("workers", workers, 1, 1_000_000);
         if (operationsPerWorker < 0 || operationsPerWorker > MAX_OPERATIONS / workers) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
@@ -28,9 +27,7 @@ public record Plan(int workers, long operationsPerWorker, Duration time, double 
         if (time.isZero() || time.isNegative()) {
             throw new IllegalArgumentException("duration out of range, in seconds: " + time.toMillis() / 1e3);
         }
-        if (!(perSecond >= 0 && perSecond <= 10_000_000)) {
-            throw new IllegalArgumentException("the rate must be 0 to 10000000, not " + perSecond);
-        }
+Numbers.requireRange("the rate", perSecond, 0, 10_000_000);
     }
 
     /** Returns a plan for scripts that finish by themselves. Reaching the timeout is a failure. */

@@ -1,5 +1,6 @@
 package io.metastore.bench.driver;
 
+import io.metastore.bench.measure.Numbers;
 import java.time.Duration;
 import java.util.function.Function;
 
@@ -10,9 +11,7 @@ import java.util.function.Function;
  */
 public record Window(int inFlight, Duration lead, Duration length) {
     public Window {
-        if (inFlight < 1 || inFlight > 1_000_000) {
-            throw new IllegalArgumentException("calls in flight must be 1 to 1000000, not " + inFlight);
-        }
+Numbers.requireRange("calls in flight", inFlight, 1, 1_000_000);
     }
 
     /** Runs the unmeasured lead-in load and then the measurement. An error during the lead-in fails the measurement. */

@@ -1,5 +1,6 @@
 package io.metastore.bench.load;
 
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.client.http2.Access;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
@@ -56,9 +57,7 @@ public final class LoadOptions {
     boolean json;
 
     LoadTarget target() {
-        if (connections < 1 || connections > 10_000) {
-            throw new IllegalArgumentException("connections must be 1 to 10000, not " + connections);
-        }
+Numbers.requireRange("connections", connections, 1, 10_000);
         return new LoadTarget(
                 new ClientEventLoop(),
                 endpoints.stream().map(Endpoint::parse).toList(),
@@ -72,17 +71,10 @@ public final class LoadOptions {
     }
 
     Window plan() {
-        return new Window(inFlight, seconds(warmupSeconds), window());
+        return new Window(inFlight, Numbers.duration(warmupSeconds), window());
     }
 
     Duration window() {
-        return seconds(seconds);
-    }
-
-    private static Duration seconds(double seconds) {
-        if (!(seconds >= 0 && seconds <= 86_400)) {
-            throw new IllegalArgumentException("duration out of range, in seconds: " + seconds);
-        }
-        return Duration.ofNanos((long) (seconds * 1e9));
+        return Numbers.duration(seconds);
     }
 }

@@ -1,12 +1,29 @@
 package io.metastore.bench.measure;
 
+import org.jspecify.annotations.Nullable;
+import java.time.Duration;
 import java.util.Locale;
 
-/** Formats numbers with about three significant digits. NaN stands for a figure that was not measured. */
+/** Checks numbers, and formats them with about three significant digits. NaN stands for a figure that was not measured. */
 public final class Numbers {
     public static final String NOT_MEASURED = "not measured";
 
     private Numbers() {}
+
+    /** Throws an IllegalArgumentException unless the value is in the range, or null for an option that is not set. */
+    public static void requireRange(String name, @Nullable Number value, Number min, Number max) {
+        if (value != null && !(value.doubleValue() >= min.doubleValue() && value.doubleValue() <= max.doubleValue())) {
+            throw new IllegalArgumentException(name + " must be " + min + " to " + max + ", not " + value);
+        }
+    }
+
+    /** Converts an option's value. Throws an IllegalArgumentException if it is negative or exceeds a day. */
+    public static Duration duration(double seconds) {
+        if (!(seconds >= 0 && seconds <= 86_400)) {
+            throw new IllegalArgumentException("duration out of range, in seconds: " + seconds);
+        }
+        return Duration.ofNanos((long) (seconds * 1e9));
+    }
 
     /** Rounds to three decimals. */
     public static double rounded(double value) {

@@ -1,5 +1,7 @@
 package io.metastore.bench.production;
 
+import java.io.PrintWriter;
+import static io.metastore.bench.measure.Numbers.requireRange;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
@@ -65,7 +67,7 @@ public final class CapacityCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 1, 1_000_000);
         requireRange("--nodes", nodes, 1, 100_000);
         requireRange("--seconds", seconds, 1, 86_400);
@@ -85,7 +87,7 @@ public final class CapacityCommand extends DriverCommand {
         notes.add("members: " + members + "; nodes: " + nodes + "; data: " + figures.get("fill-mb")
                 + " MB; failed requests: " + failed);
         notes.add("page cache: " + pageCache(figures));
-        print(Markdown.list(notes) + "\n" + steps(figures) + "\n" + footprints(figures));
+        out.print(Markdown.list(notes) + "\n" + steps(figures) + "\n" + footprints(figures));
         return failed.equals("0") ? 0 : 1;
     }
 

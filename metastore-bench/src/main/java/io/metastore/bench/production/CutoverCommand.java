@@ -1,5 +1,7 @@
 package io.metastore.bench.production;
 
+import java.io.PrintWriter;
+import static io.metastore.bench.measure.Numbers.requireRange;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
@@ -42,7 +44,7 @@ public final class CutoverCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
         List<String> notes = prepare(List.of(etcd(), metastore(), apiServer));
@@ -52,7 +54,7 @@ public final class CutoverCommand extends DriverCommand {
         List<List<String>> rows = ROWS.stream()
                 .map(row -> List.of(row.label(), figures.getOrDefault(row.figure(), Numbers.NOT_MEASURED)))
                 .toList();
-        print(Markdown.list(notes) + "\n" + Markdown.table(List.of("Cutover", megabytes + " MB"), rows));
+        out.print(Markdown.list(notes) + "\n" + Markdown.table(List.of("Cutover", megabytes + " MB"), rows));
         return 0;
     }
 }

@@ -1,5 +1,7 @@
 package io.metastore.bench.production;
 
+import static io.metastore.bench.measure.Numbers.requireRange;
+import io.metastore.bench.runner.BenchCommand;
 import picocli.CommandLine.Model.OptionSpec;
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerOptions;
@@ -22,11 +24,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** The options and error handling that the commands of the {@link GoDriver} share. */
-abstract class DriverCommand implements Callable<Integer> {
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
-
+abstract class DriverCommand extends BenchCommand {
     @Option(names = "--etcd", description = "etcd executable (default: from PATH)")
     private @Nullable Path etcd;
 
@@ -39,32 +37,20 @@ abstract class DriverCommand implements Callable<Integer> {
     @Option(names = "--driver", description = "a prebuilt Go driver, for a machine without Go")
     private @Nullable Path prebuiltDriver;
 
-    /**
-     * Returns the exit code.
-     *
-     * @throws IllegalArgumentException if an option is invalid
-     */
-    abstract int measure() throws IOException;
+    /** Returns the exit code. */
+    abstract int measure(PrintWriter out) throws IOException;
 
     /** Returns the number of consecutive ports that the driver opens. */
     abstract int portCount();
 
     @Override
-    public final Integer call() {
+    protected final int run(PrintWriter out) {
         try {
             requireRange("--port", port, 1, 65_536 - portCount());
-            return measure();
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+            return measure(out);
         } catch (IOException e) {
             log("FAILED: " + e);
             return 1;
-        }
-    }
-
-    static void requireRange(String option, int value, int min, int max) {
-        if (value < min || value > max) {
-            throw new IllegalArgumentException(option + " must be " + min + " to " + max + ", not " + value);
         }
     }
 
@@ -135,12 +121,6 @@ abstract class DriverCommand implements Callable<Integer> {
         List<String> cells = new ArrayList<>(List.of(label));
         names.forEach(name -> cells.add(figures.getOrDefault(prefix + "-" + name, Numbers.NOT_MEASURED)));
         return cells;
-    }
-
-    void print(String report) {
-        PrintWriter out = spec.commandLine().getOut();
-        out.print(report);
-        out.flush();
     }
 
     void log(String line) {

@@ -1,5 +1,7 @@
 package io.metastore.bench.production;
 
+import java.io.PrintWriter;
+import static io.metastore.bench.measure.Numbers.requireRange;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Samples;
@@ -153,7 +155,7 @@ public final class ProductionCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         checkOptions();
         List<ServerProgram> programs = new ArrayList<>(noEtcd ? List.of(metastore()) : List.of(etcd(), metastore()));
         if (baseline != null) {
@@ -176,7 +178,7 @@ public final class ProductionCommand extends DriverCommand {
                 failures.add(failure.lines().findFirst().orElseThrow());
             }
         });
-        print(Markdown.list(notes) + Markdown.list(failures) + new ProductionTable(samples).toMarkdown());
+        out.print(Markdown.list(notes) + Markdown.list(failures) + new ProductionTable(samples).toMarkdown());
         return failures.isEmpty() ? 0 : 1;
     }
 

@@ -1,5 +1,7 @@
 package io.metastore.bench.production;
 
+import java.io.PrintWriter;
+import static io.metastore.bench.measure.Numbers.requireRange;
 import io.metastore.bench.measure.Markdown;
 import java.io.IOException;
 import java.util.List;
@@ -45,7 +47,7 @@ public final class StandbyImpactCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         requireRange("--backlog", backlog, 1, 1_000_000);
         requireRange("--rate", rate, 1, 100_000);
@@ -61,7 +63,7 @@ public final class StandbyImpactCommand extends DriverCommand {
         List<List<String>> rows = PHASES.stream()
                 .map(phase -> row(phase, phase, FIGURES, figures))
                 .toList();
-        print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
+        out.print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
         return 0;
     }
 }

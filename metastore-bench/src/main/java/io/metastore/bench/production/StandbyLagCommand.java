@@ -1,5 +1,7 @@
 package io.metastore.bench.production;
 
+import java.io.PrintWriter;
+import static io.metastore.bench.measure.Numbers.requireRange;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
@@ -50,7 +52,7 @@ public final class StandbyLagCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         requireRange("--rate", rate, 1, 100_000);
         requireRange("--seconds", seconds, 1, 3600);
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
@@ -71,7 +73,7 @@ public final class StandbyLagCommand extends DriverCommand {
             rows.add(row(Numbers.text((double) seconds * window / WINDOWS), "window-" + window, FIGURES, figures));
         }
         rows.add(row("Whole run", "all", FIGURES, figures));
-        print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
+        out.print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
         return 0;
     }
 }

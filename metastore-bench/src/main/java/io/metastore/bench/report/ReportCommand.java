@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
@@ -23,35 +24,20 @@ import picocli.CommandLine.Spec;
         description = "Measures MetaStore, alternating with etcd if available, and writes the performance"
                 + " report as Markdown, HTML, charts and JSON.",
         mixinStandardHelpOptions = true)
-public final class ReportCommand implements Callable<Integer> {
+public final class ReportCommand extends BenchCommand {
     private static final long QUOTA_BYTES = 16L << 30;
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
 
     @Mixin
     private final ReportOptions options = new ReportOptions();
 
     @Override
-    public Integer call() throws IOException {
-        PrintWriter out = spec.commandLine().getOut();
-        Recording recording;
-        Recording earlier;
+    protected int run(PrintWriter out) throws IOException {
         Checkpoint checkpoint = new Checkpoint(options.servers.workDir);
-        try {
-            options.check();
+options.check();
             // Reads the earlier figures first, because this run may overwrite their file.
-            earlier = options.against == null ? null : ReportFiles.read(options.against);
-            if (options.from != null) {
-                recording = ReportFiles.read(options.from);
-            } else {
-                // Rounds the figures through JSON, so that --from reproduces the report exactly.
-                recording = Recording.read(measure(checkpoint).toJson());
-            }
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
-        }
+Recording earlier = options.against == null ? null : ReportFiles.read(options.against);
+// New figures are rounded through JSON, so that --from reproduces the report exactly.
+Recording recording = options.from != null ? ReportFiles.read(options.from) : Recording.read(measure(checkpoint).toJson());
         ReportFiles files = new ReportFiles(options.out);
         files.write(recording, options.from == null);
         if (options.from == null) {
@@ -67,7 +53,6 @@ public final class ReportCommand implements Callable<Integer> {
         if (earlier != null) {
             out.print(Agreement.of(earlier, recording));
         }
-        out.flush();
         return 0;
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.scenario.Profile;
@@ -86,9 +87,7 @@ final class ReportOptions {
         if (endpoint != null && (etcd != null || servers.launcher != null)) {
             throw new IllegalArgumentException("--endpoint cannot be combined with --etcd or --metastore");
         }
-        if (repeatSeconds != null && (repeatSeconds < 0 || repeatSeconds > 86_400)) {
-            throw new IllegalArgumentException("--repeat-seconds must be 0 to 86400, not " + repeatSeconds);
-        }
+Numbers.requireRange("--repeat-seconds", repeatSeconds, 0, 86_400);
         if (resume && from != null) {
             throw new IllegalArgumentException("--resume and --from cannot be combined");
         }

@@ -1,5 +1,6 @@
 package io.metastore.bench.scale;
 
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProcess;
@@ -32,14 +33,10 @@ import picocli.CommandLine.Spec;
         description =
                 "Measures the cost of an operation at growing sizes, on a new MetaStore server for each" + " size.",
         mixinStandardHelpOptions = true)
-public final class ScaleCommand implements Callable<Integer> {
+public final class ScaleCommand extends BenchCommand {
     private static final long QUOTA_BYTES = 64L << 30;
     private static final List<String> COLUMNS =
             List.of("curve", "size", "operation", "per second", "server CPU µs/op", "P99 ms", "resident MiB");
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
 
     @Option(
             names = "--curves",
@@ -75,21 +72,14 @@ public final class ScaleCommand implements Callable<Integer> {
     private @Nullable Path json;
 
     @Override
-    public Integer call() throws IOException {
-        PrintWriter out = spec.commandLine().getOut();
-        List<Curve> chosen;
-        ServerProgram program;
-        try {
+    protected int run(PrintWriter out) throws IOException {
             if (!(windowSeconds > 0 && windowSeconds <= 600 && warmupSeconds >= 0 && warmupSeconds <= 600)) {
                 throw new IllegalArgumentException(
                         "duration out of range, in seconds: %s, %s".formatted(windowSeconds, warmupSeconds));
             }
-            chosen = (curves.isEmpty() ? Curve.labels() : curves)
+List<Curve> chosen = (curves.isEmpty() ? Curve.labels() : curves)
                     .stream().map(Curve::labelled).toList();
-            program = servers.metastore().with("--max-leases=0"); // the lease curve exceeds a million leases
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
-        }
+ServerProgram program = servers.metastore().with("--max-leases=0"); // the lease curve exceeds a million leases
         List<Map<String, Object>> numbers = new ArrayList<>();
         List<String> skipped = new ArrayList<>();
         out.print(Markdown.table(COLUMNS, List.of()));
@@ -114,7 +104,6 @@ public final class ScaleCommand implements Callable<Integer> {
             }
         }
         skipped.forEach(line -> out.println("left out: " + line));
-        out.flush();
         if (json != null) {
             Files.writeString(json, Json.write(Map.of("points", numbers, "left_out", skipped)));
         }
@@ -126,7 +115,7 @@ public final class ScaleCommand implements Callable<Integer> {
         ServerProcess server = launcher.startFresh(program);
         try {
             return curve.measure(
-                    new Curve.Bench(launcher, server, seconds(warmupSeconds), seconds(windowSeconds)), size);
+                    new Curve.Bench(launcher, server, Numbers.duration(warmupSeconds), Numbers.duration(windowSeconds)), size);
         } catch (IllegalStateException | IllegalArgumentException e) {
             skipped.add(String.format(Locale.ROOT, "%s %,d: %s", curve.label(), size, e.getMessage()));
             return List.of();
@@ -147,9 +136,5 @@ public final class ScaleCommand implements Callable<Integer> {
                 Numbers.format("%.1f", point.number("server_cpu_us_per_op")),
                 point.number("p99_us") / 1e3,
                 Numbers.format("%.0f", point.number("resident_mib")));
-    }
-
-    private static Duration seconds(double seconds) {
-        return Duration.ofNanos((long) (seconds * 1e9));
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.driver.ClientKind;
@@ -83,9 +84,7 @@ final class WorkloadOptions {
     Path json;
 
     LoadTarget target() {
-        if (connections < 1 || connections > 10_000) {
-            throw new IllegalArgumentException("connections must be 1 to 10000, not " + connections);
-        }
+Numbers.requireRange("connections", connections, 1, 10_000);
         return LoadTarget.of(new ClientEventLoop(), Endpoint.parse(endpoint), connections, serverPid);
     }
 
@@ -101,7 +100,7 @@ final class WorkloadOptions {
         if (operations > 0) {
             return countedPlan(defaultWorkers, operations);
         }
-        return new Plan(workersOr(defaultWorkers), 0, duration(seconds > 0 ? seconds : defaultSeconds), rate);
+        return new Plan(workersOr(defaultWorkers), 0, Numbers.duration(seconds > 0 ? seconds : defaultSeconds), rate);
     }
 
     private Plan countedPlan(int defaultWorkers, long defaultOperations) {
@@ -109,7 +108,7 @@ final class WorkloadOptions {
     }
 
     Duration limit() {
-        return duration(limitSeconds);
+        return Numbers.duration(limitSeconds);
     }
 
     double allowedErrorPercent(double published) {
@@ -128,13 +127,6 @@ final class WorkloadOptions {
 
     /** Returns the client's warm-up time. Only jetcd needs one. */
     Duration warmUp() {
-        return client == ClientKind.OWN || warmupSeconds == 0 ? Duration.ZERO : duration(warmupSeconds);
-    }
-
-    private static Duration duration(double seconds) {
-        if (!(seconds > 0 && seconds <= 86_400)) {
-            throw new IllegalArgumentException("duration out of range, in seconds: " + seconds);
-        }
-        return Duration.ofNanos((long) (seconds * 1e9));
+        return client == ClientKind.OWN ? Duration.ZERO : Numbers.duration(warmupSeconds);
     }
 }

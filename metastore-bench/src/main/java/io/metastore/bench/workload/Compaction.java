@@ -29,7 +29,7 @@ final class Compaction {
     }
 
     /** A physical compaction responds only after the old revisions are removed. */
-    static WorkloadResult run(Session session, int keys, boolean physical, Duration limit, double allowedErrorPercent) {
+    static WorkloadResult run(Session session, int keys, boolean physical, Duration limit) {
         Compaction workload = new Compaction(session, keys, limit);
         List<Phase> phases = List.of(
                 workload.phase("W6 put", keys, workload.puts("value-")),
@@ -43,7 +43,7 @@ final class Compaction {
         Errors errors = new Errors();
         List<String> failures = new ArrayList<>();
         for (Phase phase : phases) {
-            rows.add(Row.ofOperations(phase.name().substring("W6 ".length()), phase));
+            rows.addAll(Row.of(phase.name().substring("W6 ".length()), phase));
             errors.addAll(phase.recorder().errors());
             phase.failures().forEach(failure -> failures.add(phase.name() + ": " + failure));
         }
@@ -59,13 +59,13 @@ final class Compaction {
                 session.server(),
                 phases.get(0),
                 errors,
-                allowedErrorPercent,
+                0,
                 failures,
                 Published.W6);
     }
 
     private Phase phase(String name, long operations, Script script) {
-        return session.run(name, new Plan(1, operations, limit, 0), List.of(script));
+        return session.run(name, new Plan(1, operations, limit, 0), worker -> script);
     }
 
     private byte[] key(long number) {

@@ -1,5 +1,9 @@
 package io.metastore.bench.workload;
 
+import static io.metastore.bench.client.CallKind.DELETE;
+import static io.metastore.bench.client.CallKind.RANGE;
+import static io.metastore.bench.client.CallKind.GET;
+import static io.metastore.bench.client.CallKind.PUT;
 import io.metastore.bench.client.CallKind;
 import io.metastore.bench.client.Request;
 import io.metastore.bench.driver.Call;
@@ -31,6 +35,7 @@ final class Mixed {
         RATIO
     }
 
+    private static final List<CallKind> TENTHS = List.of(PUT, PUT, PUT, PUT, GET, GET, GET, GET, RANGE, DELETE);
     private static final int KEYS_PER_WORKER = 1_000;
     private static final int RANGE_LIMIT = 1_000;
     private static final long SEED = 42;
@@ -45,7 +50,7 @@ final class Mixed {
         this.prefix = session.key("/mixed/");
     }
 
-    static WorkloadResult run(Session session, Plan plan, Mode mode, double allowedErrorPercent) {
+    static WorkloadResult run(Session session, Plan plan, Mode mode) {
         if (plan.workers() % 10 != 0 && mode != Mode.RATIO) {
             throw new IllegalArgumentException(
                     String.format(Locale.ROOT, "workers: %d, not a multiple of 10", plan.workers()));
@@ -55,74 +60,34 @@ final class Mixed {
             throw new IllegalArgumentException(
                     "a fixed rate needs --mode=ratio: fixed roles would skew the operation mix");
         }
-        Phase phase = session.run("W3", plan, new Mixed(session, mode).scripts(plan.workers()));
-        List<Row> rows = new ArrayList<>(List.of(Row.ofOperations("all", phase)));
-        rows.addAll(Row.ofCalls(phase, CallKind.PUT, CallKind.GET, CallKind.RANGE, CallKind.DELETE));
-        Map<String, Object> details = new LinkedHashMap<>(session.cost(phase));
-        return new WorkloadResult(
-                "W3",
-                String.format(
-                        Locale.ROOT,
-                        "mixed, %s: %d workers; %s",
-                        mode.name().toLowerCase(Locale.ROOT),
-                        plan.workers(),
-                        session.conditions(plan)),
-                rows,
-                details,
-                phase,
-                phase.recorder().errors(),
-                allowedErrorPercent,
-                phase.failures(),
-                Published.W3);
+        Mixed mixed = new Mixed(session, mode);
+        Phase phase = session.run("W3", plan, worker -> mode == Mode.RATIO ? mixed.randomMix(worker) : mixed.fixed(worker, plan.workers() / 10));
+        String title = "mixed, " + mode.name().toLowerCase(Locale.ROOT) + ": " + plan.workers() + " workers";
+        List<Row> rows = Row.of("all", phase, PUT, GET, RANGE, DELETE);
+        return session.result(Published.W3, title, plan, phase, rows, Map.of());
     }
 
-    private List<Script> scripts(int workers) {
-        List<Script> scripts = new ArrayList<>();
-        if (mode == Mode.RATIO) {
-            for (int w = 0; w < workers; w++) {
-                scripts.add(randomMix(w));
-            }
-            return scripts;
-        }
-        // Workers of a role are numbered from 0.
-        for (int w = 0; w < workers * 2 / 5; w++) {
-            scripts.add(fixed(CallKind.PUT, w));
-        }
-        for (int w = 0; w < workers * 2 / 5; w++) {
-            scripts.add(fixed(CallKind.GET, w));
-        }
-        for (int w = 0; w < workers / 10; w++) {
-            scripts.add(fixed(CallKind.RANGE, w));
-        }
-        for (int w = 0; w < workers / 10; w++) {
-            scripts.add(fixed(CallKind.DELETE, w));
-        }
-        return scripts;
-    }
-
-    private Script fixed(CallKind role, int worker) {
-        return (number, startNanos) -> Call.of(request(role, worker, number));
+    /** The workers of each role are numbered from 0. */
+    private Script fixed(int worker, int workersPerTenth) {
+        CallKind role = TENTHS.get(worker / workersPerTenth);
+        int inRole = worker - TENTHS.indexOf(role) * workersPerTenth;
+        return (number, startNanos) -> Call.of(request(role, inRole, number));
     }
 
     private Script randomMix(int worker) {
         SplittableRandom random = new SplittableRandom(SEED + worker);
-        return (number, startNanos) -> {
-            int draw = random.nextInt(10);
-            CallKind kind =
-                    draw < 4 ? CallKind.PUT : draw < 8 ? CallKind.GET : draw < 9 ? CallKind.RANGE : CallKind.DELETE;
-            return Call.of(request(kind, worker, number));
-        };
+        return (number, startNanos) -> Call.of(request(TENTHS.get(random.nextInt(10)), worker, number));
     }
 
     private Request request(CallKind kind, int worker, long number) {
-        if (kind == CallKind.PUT) {
+        if (kind == PUT) {
             long key = mode == Mode.EXACT ? number : number % KEYS_PER_WORKER;
             return Request.put(session.key("/mixed/put-" + worker + "-" + key), Session.bytes("value-" + number));
         }
-        if (kind == CallKind.RANGE) {
+        if (kind == RANGE) {
             return Request.prefix(prefix).withLimit(mode == Mode.EXACT ? 0 : RANGE_LIMIT);
         }
         byte[] key = session.key("/mixed/put-" + worker % 10 + "-" + number % 100);
-        return kind == CallKind.GET ? Request.get(key) : Request.delete(key);
+        return kind == GET ? Request.get(key) : Request.delete(key);
     }
 }

@@ -12,20 +12,16 @@ import java.util.Map;
 /** The throughput and latency of one kind of operation. */
 record Row(String name, double perSecond, Latency latency) {
 
-    static Row of(String name, Phase phase, Latency latency) {
-        return new Row(name, phase.perSecond(latency.count()), latency);
+    private Row(String name, Phase phase, Latency latency) {
+        this(name, phase.perSecond(latency.count()), latency);
     }
 
-    static Row ofOperations(String name, Phase phase) {
-        return of(name, phase, phase.recorder().operationLatency());
-    }
-
-    /** Returns a row for each of the given kinds that occurred in the phase. */
-    static List<Row> ofCalls(Phase phase, CallKind... kinds) {
-        List<Row> rows = new ArrayList<>();
+    /** Returns a row for the phase's operations, and one for each of the given kinds of call that occurred. */
+    static List<Row> of(String name, Phase phase, CallKind... kinds) {
+        List<Row> rows = new ArrayList<>(List.of(new Row(name, phase, phase.recorder().operationLatency())));
         for (CallKind kind : kinds) {
             if (phase.recorder().hasRecorded(kind)) {
-                rows.add(of(kind.label(), phase, phase.recorder().callLatency(kind)));
+                rows.add(new Row(kind.label(), phase, phase.recorder().callLatency(kind)));
             }
         }
         return rows;

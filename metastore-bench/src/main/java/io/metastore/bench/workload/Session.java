@@ -1,5 +1,7 @@
 package io.metastore.bench.workload;
 
+import java.util.stream.IntStream;
+import java.util.function.IntFunction;
 import io.metastore.bench.client.EtcdClient;
 import io.metastore.bench.driver.ClientKind;
 import io.metastore.bench.driver.LoadTarget;
@@ -16,8 +18,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The target, client, key prefix and progress display of a workload. */
-record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress progress) {
+/** The target, client, key prefix and progress display of a workload. A strict one allows no error. */
+record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress progress, boolean strict) {
 
     byte[] key(String name) {
         return bytes(keyPrefix + name);
@@ -32,7 +34,8 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
     }
 
     /** Runs one phase on new connections. */
-    Phase run(String name, Plan plan, List<Script> scripts) {
+    Phase run(String name, Plan plan, IntFunction<Script> scriptOfWorker) {
+        List<Script> scripts = IntStream.range(0, plan.workers()).mapToObj(scriptOfWorker).toList();
         try (EtcdClient open = connect()) {
             return run(name, plan, scripts, open);
         }
@@ -49,9 +52,23 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
         return "%s, %s, %s".formatted(client.count(target.connectionCount()), pace, target.endpoint());
     }
 
-    /** Returns the CPU cost, including the server's if its process is known. */
-    Map<String, Object> cost(Phase phase) {
-        Map<String, Object> cost = new LinkedHashMap<>();
+    /** Summarizes a workload of one phase, whose name begins with the workload's ID. */
+    WorkloadResult result(Published published, String title, Plan plan, Phase phase, List<Row> rows, Map<String, Object> details) {
+        return new WorkloadResult(
+                phase.name().split(" ", -1)[0],
+                title + "; " + conditions(plan),
+                rows,
+                withCost(details, phase),
+                phase,
+                phase.recorder().errors(),
+                strict ? 0 : published.allowedErrorPercent(),
+                phase.failures(),
+                published);
+    }
+
+    /** Adds the CPU cost, including the server's if its process is known. */
+    private Map<String, Object> withCost(Map<String, Object> details, Phase phase) {
+        Map<String, Object> cost = new LinkedHashMap<>(details);
         cost.put("seconds", Numbers.rounded(phase.cpu().nanos() / 1e9));
         cost.put("client_cpu_seconds", Numbers.rounded(phase.cpu().clientNanos() / 1e9));
         cost.put("foreign_cpu_percent", Numbers.rounded(phase.cpu().foreignShare() * 100));

@@ -1,5 +1,6 @@
 package io.metastore.bench.workload;
 
+import java.util.Map;
 import io.metastore.bench.client.CallKind;
 import io.metastore.bench.client.Request;
 import io.metastore.bench.client.ResponseCheck;
@@ -68,29 +69,9 @@ final class SingleOperation {
 
     private WorkloadResult run(Plan plan) {
         fill(plan);
-        List<Script> scripts = new ArrayList<>();
-        for (int w = 0; w < plan.workers(); w++) {
-            scripts.add(script(w));
-        }
-        Phase phase = session.run("single " + operation, plan, scripts);
-        List<Row> rows = new ArrayList<>(List.of(Row.ofOperations("operation", phase)));
-        rows.addAll(Row.ofCalls(phase, CallKind.values()));
-        return new WorkloadResult(
-                "single",
-                String.format(
-                        Locale.ROOT,
-                        "%s: %d workers, values of %d bytes; %s",
-                        operation.name().toLowerCase(Locale.ROOT),
-                        plan.workers(),
-                        keys.valueBytes(),
-                        session.conditions(plan)),
-                rows,
-                session.cost(phase),
-                phase,
-                phase.recorder().errors(),
-                0,
-                phase.failures(),
-                Published.SINGLE);
+        Phase phase = session.run("single " + operation, plan, this::script);
+        String title = "%s: %s workers, values of %s bytes".formatted(operation.name().toLowerCase(Locale.ROOT), plan.workers(), keys.valueBytes());
+        return session.result(Published.SINGLE, title, plan, phase, Row.of("operation", phase, CallKind.values()), Map.of());
     }
 
     private int readKeys() {
@@ -101,15 +82,10 @@ final class SingleOperation {
         if (operation != Operation.GET && operation != Operation.RANGE) {
             return;
         }
-        Script puts = (number, startNanos) -> Call.of(Request.put(readKey(number % readKeys()), value));
         int workers = Math.min(FILLERS, readKeys());
-        List<Script> scripts = new ArrayList<>();
-        for (int w = 0; w < workers; w++) {
-            int first = w;
-            scripts.add((number, startNanos) -> puts.operation(number * workers + first, startNanos));
-        }
         long each = (readKeys() + workers - 1L) / workers;
-        Phase phase = session.run("fill", new Plan(workers, each, plan.time().plusSeconds(60), 0), scripts);
+        Plan filling = new Plan(workers, each, plan.time().plusSeconds(60), 0);
+        Phase phase = session.run("fill", filling, worker -> (number, startNanos) -> Call.of(Request.put(readKey((number * workers + worker) % readKeys()), value)));
         if (phase.recorder().errors().total() > 0 || !phase.failures().isEmpty()) {
             throw new IllegalStateException("failed to preload the keys to read: %s %s"
                     .formatted(phase.recorder().errors().byText(), phase.failures()));

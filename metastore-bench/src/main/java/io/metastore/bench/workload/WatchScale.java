@@ -51,11 +51,11 @@ final class WatchScale {
         this.ledger = new EventLedger((int) plan.operations(), layout.sharedPrefix() ? layout.count() : 1);
     }
 
-    static WorkloadResult run(Session session, Plan plan, Layout layout, double allowedErrorPercent) {
-        return new WatchScale(session, plan, layout).run(allowedErrorPercent);
+    static WorkloadResult run(Session session, Plan plan, Layout layout) {
+        return new WatchScale(session, plan, layout).run();
     }
 
-    private WorkloadResult run(double allowedErrorPercent) {
+    private WorkloadResult run() {
         WatchSpec prefix = WatchSpec.ofPrefix(session.key("/watch-test/"));
         List<WatchSpec> specs = IntStream.range(0, layout.count())
                 .mapToObj(watcher -> layout.sharedPrefix() ? prefix : WatchSpec.ofKey(key(watcher)))
@@ -69,7 +69,7 @@ final class WatchScale {
                 phase = session.run("W4", plan, Collections.nCopies(plan.workers(), puts), client);
                 watchers.awaitEvents(ledger::missing);
             }
-            return result(phase, watchers, allowedErrorPercent);
+            return result(phase, watchers);
         }
     }
 
@@ -77,12 +77,12 @@ final class WatchScale {
         return session.key("/watch-test/watcher-" + watcher);
     }
 
-    private WorkloadResult result(Phase phase, Watchers watchers, double allowedErrorPercent) {
+    private WorkloadResult result(Phase phase, Watchers watchers) {
         double eventsPerSecond = ledger.nanos() == 0 ? 0 : ledger.events() * 1e9 / ledger.nanos();
         List<Row> rows = List.of(
                 new Row("put to event", eventsPerSecond, ledger.sincePut()),
                 new Row("ack to event", eventsPerSecond, ledger.sinceAck()),
-                Row.ofOperations("put", phase));
+                Row.of("put", phase).get(0));
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("events_expected", ledger.expected());
         details.put("events_delivered", ledger.events());
@@ -91,26 +91,15 @@ final class WatchScale {
         details.put("events_repeated", watchers.counts().repeated);
         details.put("events_out_of_order", watchers.counts().outOfOrder);
         details.put("events_unexpected", watchers.counts().unexpected);
-        details.putAll(session.cost(phase));
         List<String> failures = new ArrayList<>(phase.failures());
         failures.addAll(watchers.failures());
-        return new WorkloadResult(
-                "W4",
-                String.format(
-                        Locale.ROOT,
-                        "watch scalability: %d watchers of %s on %d stream%s, %d writing; %s",
+        String title = "watch scalability: %s watchers of %s on %s stream%s, %s writing".formatted(
                         layout.count(),
                         layout.sharedPrefix() ? "one prefix" : "a key each",
                         layout.streams(),
                         layout.streams() == 1 ? "" : "s",
-                        plan.workers(),
-                        session.conditions(plan)),
-                rows,
-                details,
-                phase,
-                phase.recorder().errors(),
-                allowedErrorPercent,
-                failures,
-                Published.W4);
+                        plan.workers());
+        Phase watched = new Phase(phase.name(), phase.recorder(), phase.cpu(), phase.timeline(), failures);
+        return session.result(Published.W4, title, plan, watched, rows, details);
     }
 }

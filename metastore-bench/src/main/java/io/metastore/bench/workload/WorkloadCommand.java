@@ -39,12 +39,12 @@ public final class WorkloadCommand {
     int largeScale(@Mixin WorkloadOptions options) {
         return run(
                 options,
-                session -> LargeScale.run(session, options.counted(50, 1_000), options.allowedErrorPercent(1)));
+                session -> NewKeys.largeScale(session, options.counted(50, 1_000)));
     }
 
     @Command(name = "W2", description = "sustained: 20 workers put new keys for 30 s")
     int sustained(@Mixin WorkloadOptions options) {
-        return run(options, session -> Sustained.run(session, options.timed(20, 30), options.allowedErrorPercent(1)));
+        return run(options, session -> NewKeys.sustained(session, options.timed(20, 30)));
     }
 
     @Command(name = "W3", description = "mixed: 12 workers put, 12 get, 3 range and 3 delete, for 20 s")
@@ -58,7 +58,7 @@ public final class WorkloadCommand {
                                             + " Capped: keys are reused and a range reads 1000. Ratio: each worker picks at random,"
                                             + " 40/40/10/10.")
                     Mixed.Mode mode) {
-        return run(options, session -> Mixed.run(session, options.timed(30, 20), mode, options.allowedErrorPercent(2)));
+        return run(options, session -> Mixed.run(session, options.timed(30, 20), mode));
     }
 
     @Command(name = "W4", description = "watch scalability: 100 watchers, 1000 puts one after another")
@@ -81,13 +81,12 @@ public final class WorkloadCommand {
                         session,
                         options.counted(1, defaultPuts),
                         new WatchScale.Layout(
-                                watchers, options.client == ClientKind.JETCD ? watchers : streams, sharedPrefix),
-                        0));
+                                watchers, options.client == ClientKind.JETCD ? watchers : streams, sharedPrefix)));
     }
 
     @Command(name = "W5", description = "transactions: 10 workers each create 1000 keys if absent")
     int transactions(@Mixin WorkloadOptions options) {
-        return run(options, session -> Transactions.run(session, options.counted(10, 1_000), 0));
+        return run(options, session -> NewKeys.transactions(session, options.counted(10, 1_000)));
     }
 
     @Command(name = "W6", description = "compaction: 2000 puts, 2000 overwrites, compact, 500 gets, by one worker")
@@ -102,7 +101,7 @@ public final class WorkloadCommand {
             if (plan.endsByTime() || plan.operations() > 10_000_000) {
                 throw new IllegalArgumentException("W6 needs a fixed number of keys, at most 10000000: use --ops");
             }
-            return Compaction.run(session, (int) plan.operations(), physical, plan.time(), 0);
+            return Compaction.run(session, (int) plan.operations(), physical, plan.time());
         });
     }
 
@@ -134,7 +133,7 @@ public final class WorkloadCommand {
         PrintWriter err = spec.commandLine().getErr();
         try (LoadTarget target = options.target()) {
             Progress progress = new Progress(err, Progress.onTerminal(), System::nanoTime);
-            Session session = new Session(target, options.client, options.keyPrefix, progress);
+            Session session = new Session(target, options.client, options.keyPrefix, progress, options.strict);
             WarmUp.once(session, options.warmUp());
             Disk disk = Disk.before(options.disk, options.diskFlushes);
             WorkloadResult result = workload.apply(session).with(disk.after());

@@ -111,10 +111,6 @@ Numbers.requireRange("connections", connections, 1, 10_000);
         return Numbers.duration(limitSeconds);
     }
 
-    double allowedErrorPercent(double published) {
-        return strict ? 0 : published;
-    }
-
     private int workersOr(int defaultWorkers) {
         return workers == 0 ? defaultWorkers : workers;
     }

@@ -1,5 +1,6 @@
 package io.metastore.bench.cluster;
 
+import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -14,15 +15,11 @@ public record MemberConfig(String name, Ports ports, String initialCluster, bool
 
     /** Configures the initial members of a cluster. */
     static List<MemberConfig> initialMembers(List<Ports> all) {
-        List<String> names = new ArrayList<>();
-        for (int i = 1; i <= all.size(); i++) {
-            names.add("m" + i);
-        }
-        String initialCluster = names.stream()
-                .map(name -> name + "=" + all.get(names.indexOf(name)).peerUrl())
+        String initialCluster = IntStream.range(0, all.size())
+                .mapToObj(i -> "m" + (i + 1) + "=" + all.get(i).peerUrl())
                 .collect(Collectors.joining(","));
-        return names.stream()
-                .map(name -> new MemberConfig(name, all.get(names.indexOf(name)), initialCluster, false))
+        return IntStream.range(0, all.size())
+                .mapToObj(i -> new MemberConfig("m" + (i + 1), all.get(i), initialCluster, false))
                 .toList();
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.bench.cluster;
 
+import java.io.UncheckedIOException;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -19,20 +20,22 @@ public record Ports(int client, int peer) {
         return "http://127.0.0.1:" + peer;
     }
 
-    public static Ports free() throws IOException {
+    public static Ports free() {
         return new Ports(nextFree(), nextFree());
     }
 
-    private static int nextFree() throws IOException {
+    private static int nextFree() {
         for (int attempt = 1; ; attempt++) {
             int port = FIRST + NEXT.getAndIncrement() % COUNT;
             try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (BindException inUse) {
                 if (attempt == COUNT) {
-                    throw inUse;
+                    throw new UncheckedIOException(inUse);
                 }
-            }
+            } catch (IOException e) {
+ throw new UncheckedIOException(e);
+}
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.bench.cluster;
 
+import java.time.Duration;
 import io.metastore.bench.client.http2.Access;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 public record ServerCertificate(Path certificate, Path key) {
     private static final String PASSWORD = "benchmark";
     private static final String ALIAS = "server";
-    private static final int KEYTOOL_SECONDS = 60;
 
     /** Generates a certificate with the running JDK's {@code keytool}. */
     public static ServerCertificate make(Path dir) {
@@ -46,8 +46,7 @@ public record ServerCertificate(Path certificate, Path key) {
     }
 
     private static void keytool(Path store) throws IOException {
-        Path log = store.resolveSibling("keytool.log");
-        Process keytool = new ProcessBuilder(
+        List<String> command = List.of(
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
                                 .toString(),
                         "-genkeypair",
@@ -68,19 +67,10 @@ public record ServerCertificate(Path certificate, Path key) {
                         "-ext",
                         "san=ip:127.0.0.1",
                         "-validity",
-                        "30")
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
-        try {
-            if (!keytool.waitFor(KEYTOOL_SECONDS, TimeUnit.SECONDS) || keytool.exitValue() != 0) {
-                throw new IllegalStateException("keytool: " + Files.readString(log));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        } finally {
-            keytool.destroyForcibly();
+                        "30");
+        ToolRun keytool = ToolRun.of(Duration.ofMinutes(1), command);
+        if (!keytool.succeeded()) {
+            throw new IllegalStateException("keytool: " + keytool.output());
         }
     }
 

@@ -63,17 +63,10 @@ public final class ServerLauncher implements AutoCloseable {
 
     /** Starts a cluster and waits until all members are ready. */
     public Cluster startCluster(ServerProgram program, int members) {
-        List<Ports> ports = new ArrayList<>();
-        try {
-            while (ports.size() < members) {
-                ports.add(Ports.free());
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        List<Ports> ports = Stream.generate(Ports::free).limit(members).toList();
         // No member becomes ready before a quorum has started.
         List<ServerProcess> all = MemberConfig.initialMembers(ports).stream()
-                .map(config -> launch(program, dir.resolve(program.name() + "-" + started++), config))
+                .map(config -> startNewMember(program, config))
                 .toList();
         all.forEach(ServerProcess::awaitReady);
         return new Cluster(all);
@@ -88,15 +81,10 @@ public final class ServerLauncher implements AutoCloseable {
 
     /** Chooses the name and ports of a new member. Add it to the cluster before starting it. */
     public MemberConfig configureNewMember(Cluster cluster) {
-        try {
-            return MemberConfig.joining(
-                    cluster.members().stream().map(ServerProcess::config).toList(), "late" + started, Ports.free());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+return MemberConfig.joining(cluster.members().stream().map(ServerProcess::config).toList(), "late" + started, Ports.free());
     }
 
-    /** Starts a member of a running cluster without waiting for {@link ServerProcess#isReady}. */
+    /** Starts a member in a new directory, without waiting for {@link ServerProcess#isReady}. */
     public ServerProcess startNewMember(ServerProgram program, MemberConfig config) {
         return launch(program, dir.resolve(program.name() + "-" + started++), config);
     }

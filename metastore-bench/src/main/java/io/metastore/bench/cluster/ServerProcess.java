@@ -193,8 +193,7 @@ public final class ServerProcess implements AutoCloseable {
 
     private void signal(String signal) {
         try {
-            Process kill = new ProcessBuilder("kill", signal, Long.toString(pid())).start();
-            if (!kill.waitFor(SIGNAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
+if (!ToolRun.of(SIGNAL_TIMEOUT, List.of("kill", signal, Long.toString(pid()))).succeeded()) {
                 String state = process.isAlive() ? "is alive" : "exited with " + process.exitValue();
                 throw new IllegalStateException(String.format(
                         Locale.ROOT,
@@ -207,9 +206,6 @@ public final class ServerProcess implements AutoCloseable {
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.bench.cluster;
 
+import java.time.Duration;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -112,20 +113,7 @@ public record ServerProgram(
 
     /** Returns the first line of {@code --version}. */
     public String version() throws IOException {
-        Process process = new ProcessBuilder(binary.toString(), "--version")
-                .redirectErrorStream(true)
-                .start();
-        try {
-            if (!process.waitFor(10, TimeUnit.SECONDS)) {
-                return "unknown";
-            }
-            String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return text.lines().findFirst().orElse("unknown");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        } finally {
-            process.destroyForcibly();
-        }
+        ToolRun run = ToolRun.of(Duration.ofSeconds(10), List.of(binary.toString(), "--version"));
+        return run.output().lines().findFirst().orElse("unknown");
     }
 }

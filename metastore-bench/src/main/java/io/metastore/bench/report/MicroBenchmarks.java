@@ -1,5 +1,7 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.cluster.ToolRun;
+import java.time.Duration;
 import io.metastore.bench.measure.Sample;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.measure.Json;
@@ -19,7 +21,7 @@ final class MicroBenchmarks {
     static final Path JAR = Path.of("target", "benchmarks.jar");
 
     static final String KEY = "jmh";
-    private static final long TIMEOUT_MINUTES = 20;
+
     /** Maps each report row to the equivalent JMH benchmark. */
     private static final Map<String, String> BENCHMARKS = Map.of(
             "put", "KvBenchmark.put",
@@ -72,7 +74,6 @@ final class MicroBenchmarks {
             return;
         }
         Path result = dir.resolve("jmh.json");
-        Path log = dir.resolve("jmh.log");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Djmh.ignoreLock=true",
@@ -83,20 +84,11 @@ final class MicroBenchmarks {
         // By default, JMH omits a benchmark that throws and still exits with 0.
         command.addAll(List.of("-foe", "true"));
         try {
-            Process process = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(log.toFile())
-                    .start();
-            try {
-                if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
-                    // The log is deleted with the work directory.
-                    ServerLauncher.progress(Files.readString(log));
-                    recording.put(KEY + "-why", "JMH failed or timed out");
-                    return;
-                }
-            } finally {
-                process.descendants().forEach(ProcessHandle::destroyForcibly);
-                process.destroyForcibly();
+            ToolRun jmh = ToolRun.of(Duration.ofMinutes(20), command);
+            if (!jmh.succeeded()) {
+                ServerLauncher.progress(jmh.output());
+                recording.put(KEY + "-why", "JMH failed or timed out");
+                return;
             }
             Map<String, Object> results = Json.readObject("{\"results\":" + Files.readString(result) + "}");
             // Keeps local paths out of the published figures.
@@ -105,9 +97,6 @@ final class MicroBenchmarks {
         } catch (IOException e) {
             ServerLauncher.progress("JMH could not be run: " + e);
             recording.put(KEY + "-why", "JMH could not be run");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
         }
     }
 

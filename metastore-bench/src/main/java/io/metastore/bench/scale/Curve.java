@@ -1,5 +1,6 @@
 package io.metastore.bench.scale;
 
+import java.util.stream.Stream;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.driver.LoadResult;
@@ -148,11 +149,7 @@ enum Curve {
     }
 
     static List<String> labels() {
-        List<String> labels = new ArrayList<>();
-        for (Curve curve : values()) {
-            labels.add(curve.label());
-        }
-        return labels;
+        return Stream.of(values()).map(Curve::label).toList();
     }
 
     abstract List<Sample> measure(Bench bench, int size);

@@ -1,5 +1,7 @@
 package io.metastore.bench.client.http1;
 
+import io.metastore.bench.client.Response;
+import io.metastore.bench.client.Caller.Callback;
 import io.metastore.bench.client.http2.ByteSink;
 import io.metastore.bench.client.http2.Endpoint;
 import io.netty.buffer.ByteBuf;
@@ -22,19 +24,10 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
     private static final int OK = 200;
     private static final int MAX_ERROR_CHARACTERS = 200;
 
-    /** Receives the outcome of a request. */
-    public interface Reply {
-        /** The status was 200. */
-        void onBody(int bytes);
-
-        /** The status was not 200, or the connection was lost. */
-        void onFailure(String text);
-    }
-
     private final String head;
     private final CompletableFuture<PostConnection> ready = new CompletableFuture<>();
     private @Nullable ChannelHandlerContext context;
-    private @Nullable Reply waiting;
+    private @Nullable Callback waiting;
     private @Nullable String lost;
     private int status;
     private int bodyBytes;
@@ -50,23 +43,18 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
         return ready;
     }
 
-    /** Returns why the connection was lost, or null if it is usable. */
-    public @Nullable String lost() {
-        return lost;
-    }
-
-    /** Sends one request. */
-    public void post(ByteSink body, Reply reply) {
+    /** Sends one request with an ASCII body. */
+    public void post(String body, Callback reply) {
         ChannelHandlerContext ctx = context;
         if (ctx == null || lost != null) {
-            reply.onFailure("connection lost: " + lost);
+            reply.onConnectionLost("connection lost: " + lost);
             return;
         }
         waiting = reply;
-        ByteBuf request = ctx.alloc().directBuffer(head.length() + 16 + body.size());
+        ByteBuf request = ctx.alloc().directBuffer(head.length() + 16 + body.length());
         request.writeCharSequence(head, StandardCharsets.US_ASCII);
-        request.writeCharSequence(body.size() + "\r\n\r\n", StandardCharsets.US_ASCII);
-        request.writeBytes(body.toByteArray());
+        request.writeCharSequence(body.length() + "\r\n\r\n", StandardCharsets.US_ASCII);
+        request.writeCharSequence(body, StandardCharsets.US_ASCII);
         var unused = ctx.writeAndFlush(request, ctx.voidPromise());
     }
 
@@ -111,15 +99,18 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void end() {
-        Reply reply = waiting;
+        Callback reply = waiting;
         waiting = null;
         if (reply == null) {
             return;
         }
         if (status == OK) {
-            reply.onBody(bodyBytes);
+            Response response = new Response();
+            response.messages = 1;
+            response.bytes = bodyBytes;
+            reply.onResponse(response, System.nanoTime());
         } else {
-            reply.onFailure("HTTP status " + status + ": " + error);
+            reply.onError("GATEWAY", "HTTP status " + status + ": " + error);
         }
     }
 
@@ -139,10 +130,10 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
             lost = reason;
         }
         ready.completeExceptionally(new IllegalStateException(lost));
-        Reply reply = waiting;
+        Callback reply = waiting;
         waiting = null;
         if (reply != null) {
-            reply.onFailure("connection lost: " + lost);
+            reply.onConnectionLost("connection lost: " + lost);
         }
     }
 }

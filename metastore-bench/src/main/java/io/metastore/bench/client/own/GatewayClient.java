@@ -37,33 +37,13 @@ public final class GatewayClient extends EventLoopClient {
     }
 
     private static Caller caller(PostConnection connection) {
-        return (request, check, callback) -> connection.post(encode((Request.Put) request), new PostConnection.Reply() {
-            @Override
-            public void onBody(int bytes) {
-                Response response = new Response();
-                response.messages = 1;
-                response.bytes = bytes;
-                callback.onResponse(response, System.nanoTime());
-            }
-
-            @Override
-            public void onFailure(String text) {
-                if (connection.lost() == null) {
-                    callback.onError("GATEWAY", text);
-                } else {
-                    callback.onConnectionLost(text);
-                }
-            }
-        });
+        return (request, check, callback) -> connection.post(encode((Request.Put) request), callback);
     }
 
-    private static ByteSink encode(Request.Put put) {
+    private static String encode(Request.Put put) {
         Base64.Encoder base64 = Base64.getEncoder();
-        String json = "{\"key\":\"" + base64.encodeToString(put.key()) + "\",\"value\":\""
+        return "{\"key\":\"" + base64.encodeToString(put.key()) + "\",\"value\":\""
                 + base64.encodeToString(put.value()) + "\"}";
-        ByteSink body = new ByteSink(json.length());
-        body.put(json.getBytes(StandardCharsets.US_ASCII));
-        return body;
     }
 
     @Override

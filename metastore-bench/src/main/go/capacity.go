@@ -24,8 +24,8 @@ const (
 // capacity fills a cluster with Kubernetes objects and as much history, and maintains it under the load of its nodes.
 type capacity struct {
 	megabytes, size, nodes int
-	steady, compaction time.Duration
-	backup bool
+	steady, compaction     time.Duration
+	backup                 bool
 
 	cluster *cluster
 	objects int

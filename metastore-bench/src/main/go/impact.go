@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	backlogValueBytes  = 1000
-	backlogWriters     = 200
+	backlogValueBytes = 1000
+	backlogWriters    = 200
 )
 
 var verifiedRevision = regexp.MustCompile(`(?m)^metastore_standby_verified_revision (\S+)$`)

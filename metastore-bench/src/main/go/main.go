@@ -48,7 +48,9 @@ func (o options) number(name string) int {
 	return value
 }
 
-func (o options) seconds(name string) time.Duration { return time.Duration(o.number(name)) * time.Second }
+func (o options) seconds(name string) time.Duration {
+	return time.Duration(o.number(name)) * time.Second
+}
 
 func (o options) isSet(name string) bool { return o.text(name) == "true" }
 

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	overloadDeadline     = time.Second
-	overloadLeases       = 10
+	overloadDeadline = time.Second
+	overloadLeases   = 10
 	keptLeaseSeconds = 5
 )
 

@@ -149,16 +149,16 @@ func (r *round) warm() error {
 // serve runs the steady load with a watch on each member, adds it to r.served, and emits the total.
 func (r *round) serve(phase, latencyPrefix string, seconds int) error {
 	return r.cluster.whileWatching(r.cluster.members, r.client, func() error {
-	if r.served.since.at.IsZero() {
-		r.served.since = sampleUsage(r.cluster)
-	}
-	updates, reads := r.during(r.interval, func() { time.Sleep(r.seconds(seconds)) })
-	sampleUsage(r.cluster).emitSince(r.served.since, phase)
-	r.served.updates.add(updates)
-	r.served.reads.add(reads)
-	r.served.updates.emit(latencyPrefix + "update")
-	r.served.reads.emit(latencyPrefix + "read")
-	return errors.Join(updates.err(), reads.err())
+		if r.served.since.at.IsZero() {
+			r.served.since = sampleUsage(r.cluster)
+		}
+		updates, reads := r.during(r.interval, func() { time.Sleep(r.seconds(seconds)) })
+		sampleUsage(r.cluster).emitSince(r.served.since, phase)
+		r.served.updates.add(updates)
+		r.served.reads.add(reads)
+		r.served.updates.emit(latencyPrefix + "update")
+		r.served.reads.emit(latencyPrefix + "read")
+		return errors.Join(updates.err(), reads.err())
 	})
 }
 

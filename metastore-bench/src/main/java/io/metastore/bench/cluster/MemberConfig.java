@@ -1,9 +1,8 @@
 package io.metastore.bench.cluster;
 
-import java.util.stream.IntStream;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The cluster flags of one member.

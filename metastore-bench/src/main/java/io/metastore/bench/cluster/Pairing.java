@@ -39,9 +39,12 @@ public enum Pairing {
             case OURS_AND_OURS -> List.of(ours, new Plain("ours again", metastore));
             case OURS_AND_AUTH -> List.of(ours, AuthServerSetup.of("ours with auth", metastore));
             case ETCD_AND_AUTH -> List.of(baseline, AuthServerSetup.of(other.name() + " with auth", other));
-            case OURS_AND_AUDIT -> List.of(ours, AuditServerSetup.of("ours with audit", metastore, dir.resolve("audit.log")));
-            case OURS_AND_BACKUP -> List.of(ours, BackupServerSetup.of("ours with backup", metastore, dir.resolve("backup")));
-            case OURS_AND_METRICS -> List.of(ours, new Plain("ours with metrics", metastore.with("--metrics=extensive")));
+            case OURS_AND_AUDIT ->
+                List.of(ours, AuditServerSetup.of("ours with audit", metastore, dir.resolve("audit.log")));
+            case OURS_AND_BACKUP ->
+                List.of(ours, BackupServerSetup.of("ours with backup", metastore, dir.resolve("backup")));
+            case OURS_AND_METRICS ->
+                List.of(ours, new Plain("ours with metrics", metastore.with("--metrics=extensive")));
         };
     }
 }

@@ -1,7 +1,7 @@
 package io.metastore.bench.cluster;
 
-import java.io.UncheckedIOException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -34,8 +34,8 @@ public record Ports(int client, int peer) {
                     throw new UncheckedIOException(inUse);
                 }
             } catch (IOException e) {
- throw new UncheckedIOException(e);
-}
+                throw new UncheckedIOException(e);
+            }
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.metastore.bench.cluster;
 
-import java.time.Duration;
 import io.metastore.bench.client.http2.Access;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,9 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** A self-signed P-256 server certificate for 127.0.0.1 and its key, as PEM files. */
 public record ServerCertificate(Path certificate, Path key) {
@@ -47,27 +46,26 @@ public record ServerCertificate(Path certificate, Path key) {
 
     private static void keytool(Path store) throws IOException {
         List<String> command = List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "keytool")
-                                .toString(),
-                        "-genkeypair",
-                        "-keystore",
-                        store.toString(),
-                        "-storetype",
-                        "PKCS12",
-                        "-storepass",
-                        PASSWORD,
-                        "-alias",
-                        ALIAS,
-                        "-keyalg",
-                        "EC",
-                        "-groupname",
-                        "secp256r1",
-                        "-dname",
-                        "CN=127.0.0.1",
-                        "-ext",
-                        "san=ip:127.0.0.1",
-                        "-validity",
-                        "30");
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-genkeypair",
+                "-keystore",
+                store.toString(),
+                "-storetype",
+                "PKCS12",
+                "-storepass",
+                PASSWORD,
+                "-alias",
+                ALIAS,
+                "-keyalg",
+                "EC",
+                "-groupname",
+                "secp256r1",
+                "-dname",
+                "CN=127.0.0.1",
+                "-ext",
+                "san=ip:127.0.0.1",
+                "-validity",
+                "30");
         ToolRun keytool = ToolRun.of(Duration.ofMinutes(1), command);
         if (!keytool.succeeded()) {
             throw new IllegalStateException("keytool: " + keytool.output());

@@ -81,7 +81,8 @@ public final class ServerLauncher implements AutoCloseable {
 
     /** Chooses the name and ports of a new member. Add it to the cluster before starting it. */
     public MemberConfig configureNewMember(Cluster cluster) {
-return MemberConfig.joining(cluster.members().stream().map(ServerProcess::config).toList(), "late" + started, Ports.free());
+        return MemberConfig.joining(
+                cluster.members().stream().map(ServerProcess::config).toList(), "late" + started, Ports.free());
     }
 
     /** Starts a member in a new directory, without waiting for {@link ServerProcess#isReady}. */

@@ -193,7 +193,8 @@ public final class ServerProcess implements AutoCloseable {
 
     private void signal(String signal) {
         try {
-if (!ToolRun.of(SIGNAL_TIMEOUT, List.of("kill", signal, Long.toString(pid()))).succeeded()) {
+            if (!ToolRun.of(SIGNAL_TIMEOUT, List.of("kill", signal, Long.toString(pid())))
+                    .succeeded()) {
                 String state = process.isAlive() ? "is alive" : "exited with " + process.exitValue();
                 throw new IllegalStateException(String.format(
                         Locale.ROOT,

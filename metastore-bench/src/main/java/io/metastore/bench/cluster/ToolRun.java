@@ -14,7 +14,10 @@ public record ToolRun(boolean succeeded, String output) {
     public static ToolRun of(Duration timeout, List<String> command) throws IOException {
         Path log = Files.createTempFile("metastore-bench-", ".log");
         try {
-            Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+            Process process = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(log.toFile())
+                    .start();
             try {
                 boolean succeeded = process.waitFor(timeout.toSeconds(), TimeUnit.SECONDS) && process.exitValue() == 0;
                 return new ToolRun(succeeded, new String(Files.readAllBytes(log), StandardCharsets.UTF_8));

@@ -1,9 +1,9 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.scenario.Scenarios;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,14 +12,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code compare}: measures MetaStore and a baseline alternately and prints Markdown tables. */
 @Command(
@@ -33,21 +29,21 @@ public final class CompareCommand extends BenchCommand {
 
     @Override
     protected int run(PrintWriter out) throws IOException {
-            options.check();
-List<RowGroup> groups = groups();
-            List<String> defaults = options.listRows ? List.of("*") : List.of(Scenarios.APPLICATION, Scenarios.SWEEP);
-Set<String> chosen = RowSelection.select(
-                    groups.stream().flatMap(group -> group.ids().stream()).toList(),
-                    options.rows.isEmpty() ? defaults : options.rows);
-            if (options.listRows) {
-                chosen.forEach(out::println);
-                return 0;
-            }
-List<ServerProgram> programs = List.of(
-                    options.baseline == null
-                            ? ServerProgram.of("etcd", options.etcd, List.of(), options.etcdArguments)
-                            : ServerProgram.of("baseline", options.baseline, List.of(), options.etcdArguments),
-                    options.servers.metastore());
+        options.check();
+        List<RowGroup> groups = groups();
+        List<String> defaults = options.listRows ? List.of("*") : List.of(Scenarios.APPLICATION, Scenarios.SWEEP);
+        Set<String> chosen = RowSelection.select(
+                groups.stream().flatMap(group -> group.ids().stream()).toList(),
+                options.rows.isEmpty() ? defaults : options.rows);
+        if (options.listRows) {
+            chosen.forEach(out::println);
+            return 0;
+        }
+        List<ServerProgram> programs = List.of(
+                options.baseline == null
+                        ? ServerProgram.of("etcd", options.etcd, List.of(), options.etcdArguments)
+                        : ServerProgram.of("baseline", options.baseline, List.of(), options.etcdArguments),
+                options.servers.metastore());
         long startNanos = System.nanoTime();
         try (ServerLauncher launcher = options.launcher(programs)) {
             Map<String, Object> environment = describe(launcher);

@@ -1,11 +1,12 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.driver.Window;
 import static io.metastore.bench.measure.Numbers.requireRange;
-import io.metastore.bench.measure.Numbers;
+
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.driver.Window;
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.scenario.Timing;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -23,8 +23,7 @@ final class ConcurrentPuts {
     private ConcurrentPuts() {}
 
     static LoadResult warmUp(Loads loads, CompareOptions options) {
-        return loads.put(options.warmUpWindow(IN_FLIGHT))
-                .orThrow();
+        return loads.put(options.warmUpWindow(IN_FLIGHT)).orThrow();
     }
 
     /** The call runs on another thread, and may add its own figures to the sample. */

@@ -47,8 +47,7 @@ final class InstallRows {
                 launcher.loads(cluster, List.of(leader), new KeySpace("bench/key/", options.scaled(KEYS)), VALUE_BYTES);
         // Small transactions create enough entries for etcd to truncate its log too.
         loads.fill(20, 16, Duration.ofMinutes(30)).orThrow();
-        loads.put(options.warmUpWindow(IN_FLIGHT))
-                .orThrow();
+        loads.put(options.warmUpWindow(IN_FLIGHT)).orThrow();
         for (int i = 0; i < options.alternations; i++) {
             Pause.millis(Duration.ofSeconds(SETTLE_SECONDS).toMillis());
             LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), IDLE))

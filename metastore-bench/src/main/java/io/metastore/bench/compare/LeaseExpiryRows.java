@@ -45,8 +45,7 @@ final class LeaseExpiryRows {
         Cluster cluster = launcher.startCluster(program, 3);
         ServerProcess leader = launcher.leaderOf(cluster);
         Loads loads = launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES);
-        loads.put(options.warmUpWindow(IN_FLIGHT))
-                .orThrow();
+        loads.put(options.warmUpWindow(IN_FLIGHT)).orThrow();
         for (int i = 0; i < options.alternations; i++) {
             long due = System.nanoTime() + TIME_TO_EXPIRY.toNanos();
             loads.leases().grantDueAt(due, LEASES, TIME_TO_EXPIRY).orThrow();

@@ -1,9 +1,9 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.runner.ServerUnderTest;
 import io.metastore.bench.scenario.WorkloadScenario;
 import io.metastore.bench.workload.WorkloadRun;
@@ -12,14 +12,10 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code smoke}: runs every workload briefly on a new server. It never fails on an absolute latency or throughput,
@@ -58,9 +54,9 @@ public final class SmokeCommand extends BenchCommand {
 
     @Override
     protected int run(PrintWriter out) throws IOException {
-ServerProgram program = servers.metastore();
-Optional<ServerProgram> etcdProgram = Optional.ofNullable(etcd)
-                    .map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
+        ServerProgram program = servers.metastore();
+        Optional<ServerProgram> etcdProgram =
+                Optional.ofNullable(etcd).map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
         TestReport outcome = new TestReport("load-test");
         try (ServerLauncher launcher = new ServerLauncher(servers.workDir, QUOTA_BYTES, 1, List.of(program))) {
             ServerUnderTest server = ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher);

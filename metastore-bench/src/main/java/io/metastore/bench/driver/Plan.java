@@ -15,7 +15,7 @@ public record Plan(int workers, long operationsPerWorker, Duration time, double 
     private static final long MAX_OPERATIONS = 1_000_000_000;
 
     public Plan {
-Numbers.requireRange("workers", workers, 1, 1_000_000);
+        Numbers.requireRange("workers", workers, 1, 1_000_000);
         if (operationsPerWorker < 0 || operationsPerWorker > MAX_OPERATIONS / workers) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
@@ -27,7 +27,7 @@ Numbers.requireRange("workers", workers, 1, 1_000_000);
         if (time.isZero() || time.isNegative()) {
             throw new IllegalArgumentException("duration out of range, in seconds: " + time.toMillis() / 1e3);
         }
-Numbers.requireRange("the rate", perSecond, 0, 10_000_000);
+        Numbers.requireRange("the rate", perSecond, 0, 10_000_000);
     }
 
     /** Returns a plan for scripts that finish by themselves. Reaching the timeout is a failure. */

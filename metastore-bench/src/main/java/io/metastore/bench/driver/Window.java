@@ -11,7 +11,7 @@ import java.util.function.Function;
  */
 public record Window(int inFlight, Duration lead, Duration length) {
     public Window {
-Numbers.requireRange("calls in flight", inFlight, 1, 1_000_000);
+        Numbers.requireRange("calls in flight", inFlight, 1, 1_000_000);
     }
 
     /** Runs the unmeasured lead-in load and then the measurement. An error during the lead-in fails the measurement. */

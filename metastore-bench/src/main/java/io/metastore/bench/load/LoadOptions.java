@@ -1,11 +1,11 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.client.http2.Access;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.driver.LoadTarget;
 import io.metastore.bench.driver.Window;
+import io.metastore.bench.measure.Numbers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ public final class LoadOptions {
     boolean json;
 
     LoadTarget target() {
-Numbers.requireRange("connections", connections, 1, 10_000);
+        Numbers.requireRange("connections", connections, 1, 10_000);
         return new LoadTarget(
                 new ClientEventLoop(),
                 endpoints.stream().map(Endpoint::parse).toList(),

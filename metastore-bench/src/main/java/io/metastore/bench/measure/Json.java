@@ -1,7 +1,5 @@
 package io.metastore.bench.measure;
 
-import java.util.stream.Stream;
-import java.util.List;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
@@ -14,7 +12,9 @@ import com.google.gson.reflect.TypeToken;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes results as JSON. */

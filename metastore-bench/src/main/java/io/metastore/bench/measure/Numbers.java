@@ -1,8 +1,8 @@
 package io.metastore.bench.measure;
 
-import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Checks numbers, and formats them with about three significant digits. NaN stands for a figure that was not measured. */
 public final class Numbers {

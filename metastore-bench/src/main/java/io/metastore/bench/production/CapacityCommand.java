@@ -1,11 +1,12 @@
 package io.metastore.bench.production;
 
-import java.io.PrintWriter;
 import static io.metastore.bench.measure.Numbers.requireRange;
+
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -81,8 +82,7 @@ public final class CapacityCommand extends DriverCommand {
         ServerProgram server = metastore();
         List<String> notes = prepare(List.of(server));
         Map<String, String> figures = runOnce(
-                server,
-"--cgroup=" + (cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath()));
+                server, "--cgroup=" + (cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath()));
         String failed = figures.getOrDefault("failed-requests", Numbers.NOT_MEASURED);
         notes.add("members: " + members + "; nodes: " + nodes + "; data: " + figures.get("fill-mb")
                 + " MB; failed requests: " + failed);

@@ -1,11 +1,12 @@
 package io.metastore.bench.production;
 
-import java.io.PrintWriter;
 import static io.metastore.bench.measure.Numbers.requireRange;
+
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +51,10 @@ public final class CutoverCommand extends DriverCommand {
         List<String> notes = prepare(List.of(etcd(), metastore(), apiServer));
         Map<String, String> figures = runOnce(
                 metastore(),
-"--etcd=" + etcd().binary(), "--kube-apiserver=" + apiServer.binary(), "--members=3", "--source-members=3");
+                "--etcd=" + etcd().binary(),
+                "--kube-apiserver=" + apiServer.binary(),
+                "--members=3",
+                "--source-members=3");
         List<List<String>> rows = ROWS.stream()
                 .map(row -> List.of(row.label(), figures.getOrDefault(row.figure(), Numbers.NOT_MEASURED)))
                 .toList();

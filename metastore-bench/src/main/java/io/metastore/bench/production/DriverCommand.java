@@ -1,12 +1,12 @@
 package io.metastore.bench.production;
 
 import static io.metastore.bench.measure.Numbers.requireRange;
-import io.metastore.bench.runner.BenchCommand;
-import picocli.CommandLine.Model.OptionSpec;
+
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.runner.BenchCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -15,13 +15,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** The options and error handling that the commands of the {@link GoDriver} share. */
 abstract class DriverCommand extends BenchCommand {
@@ -94,7 +91,8 @@ abstract class DriverCommand extends BenchCommand {
      * @param derived further options, such as resolved paths
      */
     List<String> driverArguments(ServerProgram server, String... derived) {
-        List<String> arguments = new ArrayList<>(List.of(spec.name(), "--work-dir=" + servers.workDir.toAbsolutePath()));
+        List<String> arguments =
+                new ArrayList<>(List.of(spec.name(), "--work-dir=" + servers.workDir.toAbsolutePath()));
         arguments.addAll(List.of(derived));
         for (OptionSpec option : spec.options()) {
             if (option.type().isPrimitive()) {

@@ -1,12 +1,13 @@
 package io.metastore.bench.production;
 
-import java.io.PrintWriter;
 import static io.metastore.bench.measure.Numbers.requireRange;
+
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Samples;
 import io.metastore.bench.runner.Rounds;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -217,6 +218,8 @@ public final class ProductionCommand extends DriverCommand {
                 .toList();
         return driverArguments(
                 program,
-"--phases=" + String.join(",", selected), "--divisor=" + (shortForm ? 10 : 1), "--age=" + ageSeconds());
+                "--phases=" + String.join(",", selected),
+                "--divisor=" + (shortForm ? 10 : 1),
+                "--age=" + ageSeconds());
     }
 }

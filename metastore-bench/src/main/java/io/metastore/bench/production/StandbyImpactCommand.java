@@ -1,9 +1,10 @@
 package io.metastore.bench.production;
 
-import java.io.PrintWriter;
 import static io.metastore.bench.measure.Numbers.requireRange;
+
 import io.metastore.bench.measure.Markdown;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -57,9 +58,7 @@ public final class StandbyImpactCommand extends DriverCommand {
         List<String> notes = prepare(List.of(etcd(), metastore()));
         notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
         notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB, with a backlog of " + backlog);
-        Map<String, String> figures = runOnce(
-                metastore(),
-"--etcd=" + etcd().binary());
+        Map<String, String> figures = runOnce(metastore(), "--etcd=" + etcd().binary());
         List<List<String>> rows = PHASES.stream()
                 .map(phase -> row(phase, phase, FIGURES, figures))
                 .toList();

@@ -1,11 +1,12 @@
 package io.metastore.bench.production;
 
-import java.io.PrintWriter;
 import static io.metastore.bench.measure.Numbers.requireRange;
+
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -63,9 +64,7 @@ public final class StandbyLagCommand extends DriverCommand {
         List<String> notes = prepare(List.of(etcd(), standby));
         notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
         notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB");
-        Map<String, String> figures = runOnce(
-                standby,
-"--etcd=" + etcd().binary());
+        Map<String, String> figures = runOnce(standby, "--etcd=" + etcd().binary());
         notes.add("put p99 on etcd, ms: " + figures.get("put-p99-ms"));
         notes.add("CPU per standby member, millicores: " + figures.get("standby-millicores"));
         List<List<String>> rows = new ArrayList<>();

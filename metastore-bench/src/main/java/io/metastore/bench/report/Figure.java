@@ -2,7 +2,6 @@ package io.metastore.bench.report;
 
 import io.metastore.bench.measure.Json;
 import io.metastore.bench.measure.Sample;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 

@@ -50,11 +50,16 @@ record MarkdownReport(Recording recording, Profile profile) {
                 switch (name) {
                     // The run
                     case "fact" -> recording.fact(first).trim();
-                    case "etcd-fact" -> when(recording.has(ETCD), recording.fact(first).trim());
+                    case "etcd-fact" ->
+                        when(recording.has(ETCD), recording.fact(first).trim());
                     case "version" -> recording.version();
-                    case "recorded" -> recording.object(first).filter(found -> second.isEmpty() || found.equals(second));
+                    case "recorded" ->
+                        recording.object(first).filter(found -> second.isEmpty() || found.equals(second));
                     case "exceeds" -> when(recording.number(first) > Long.parseLong(second), recording.number(first));
-                    case "has-chart" -> Stream.of(Plot.values()).filter(plot -> plot.file.equals(first) && plot.hasData(recording)).findAny();
+                    case "has-chart" ->
+                        Stream.of(Plot.values())
+                                .filter(plot -> plot.file.equals(first) && plot.hasData(recording))
+                                .findAny();
                     case "jmh" -> MicroBenchmarks.metric(recording, first, second);
                     case "why-no-jmh" -> MicroBenchmarks.missingReason(recording);
                     case "complete" -> when(recording.isComplete(), name);
@@ -64,7 +69,8 @@ record MarkdownReport(Recording recording, Profile profile) {
                     case "clients" -> profile.clients();
                     case "value-sizes" -> profile.valueBytes();
                     case "watchers" -> profile.watchers();
-                    case "watcher-counts" -> profile.watchers().stream().map(MarkdownReport::grouped).collect(joining(" / "));
+                    case "watcher-counts" ->
+                        profile.watchers().stream().map(MarkdownReport::grouped).collect(joining(" / "));
                     case "fewest-watchers" -> Collections.min(profile.watchers());
                     case "most-watchers" -> Collections.max(profile.watchers());
                     case "memory-arguments" -> memoryArguments(first);
@@ -75,17 +81,26 @@ record MarkdownReport(Recording recording, Profile profile) {
                     case "command" -> recording.command(first);
                     case "rounds" -> recording.runs(first, OURS).size();
                     case "duration" -> duration(first);
-                    case "worst-errors" -> recording.spread(first, OURS, new Figure("errors")).map(errors -> Math.round(errors.max()));
+                    case "worst-errors" ->
+                        recording.spread(first, OURS, new Figure("errors")).map(errors -> Math.round(errors.max()));
                     case "median" -> recording.median(first, OURS, new Figure(second));
                     case "ratio" -> recording.ratio(first, new Figure(second));
                     case "compare" -> compare(first, second);
                     case "point" -> compare(first, "per_second") + " | " + pair(first, "p99_us*0.001");
                     // All rows
                     case "rows" -> recording.rows();
-                    case "failed-rows" -> recording.rows().stream().filter(this::hasFailed).count();
-                    case "compared" -> Optional.of(recording.comparisons(new Figure(first)).size()).filter(rows -> rows > 0);
+                    case "failed-rows" ->
+                        recording.rows().stream().filter(this::hasFailed).count();
+                    case "compared" ->
+                        Optional.of(recording.comparisons(new Figure(first)).size())
+                                .filter(rows -> rows > 0);
                     case "count" -> differing(first, second).size();
-                    case "largest" -> join(differing(first, second).stream().limit(MAX_LISTED_ROWS).map(Comparison::text), ", ");
+                    case "largest" ->
+                        join(
+                                differing(first, second).stream()
+                                        .limit(MAX_LISTED_ROWS)
+                                        .map(Comparison::text),
+                                ", ");
                     case "lowest-rate" -> rates().min();
                     case "median-rate" -> rates().median();
                     case "highest-rate" -> rates().max();
@@ -95,7 +110,8 @@ record MarkdownReport(Recording recording, Profile profile) {
                     case "grouped" -> grouped(Integer.parseInt(first));
                     case "bytes" -> bytes(Integer.parseInt(first));
                     case "both" -> both(first, second, arguments.subList(2, arguments.size()));
-                    default -> ofServer(name, first, arguments.isEmpty() ? arguments : arguments.subList(1, arguments.size()));
+                    default ->
+                        ofServer(name, first, arguments.isEmpty() ? arguments : arguments.subList(1, arguments.size()));
                 };
         return text(value);
     }
@@ -103,11 +119,17 @@ record MarkdownReport(Recording recording, Profile profile) {
     private Object ofServer(String name, String server, List<String> arguments) {
         String row = arguments.isEmpty() ? "" : arguments.get(0);
         return switch (name) {
-            case "cells" -> arguments.stream().skip(1).map(figure -> cell(server, row, figure)).collect(joining(" | "));
+            case "cells" ->
+                arguments.stream()
+                        .skip(1)
+                        .map(figure -> cell(server, row, figure))
+                        .collect(joining(" | "));
             case "spread" -> recording.spread(row, server, new Figure(arguments.get(1)));
             case "speedup" -> speedup(server, row, arguments.get(1));
             case "drift" -> drift(recording.timeline(row, server, Figure.PER_SECOND));
-            case "peak" -> recording.timeline(row, server, new Figure(arguments.get(1))).stream().max(Comparator.naturalOrder());
+            case "peak" ->
+                recording.timeline(row, server, new Figure(arguments.get(1))).stream()
+                        .max(Comparator.naturalOrder());
             case "resource" -> recording.resource(server, arguments.get(0), new Figure(arguments.get(1)));
             case "growth" -> growth(server, new Figure(arguments.get(0)));
             case "collections" -> collections(server);
@@ -158,7 +180,8 @@ record MarkdownReport(Recording recording, Profile profile) {
 
     /** Returns the cells of MetaStore, etcd and their ratio. */
     private String compare(String row, String figure) {
-        return pair(row, figure) + " | " + recording.ratio(row, new Figure(figure)).map(Numbers::text).orElse("–");
+        return pair(row, figure) + " | "
+                + recording.ratio(row, new Figure(figure)).map(Numbers::text).orElse("–");
     }
 
     /** Formats the value of each server, which replaces the {@code %} of the pattern. */
@@ -182,14 +205,17 @@ record MarkdownReport(Recording recording, Profile profile) {
     private Optional<String> duration(String rowPrefix) {
         return recording.rows().stream()
                 .filter(row -> row.startsWith(rowPrefix) && !row.endsWith("-jetcd"))
-                .flatMap(row -> SECONDS_OPTION.matcher(recording.command(row).orElse("")).results())
+                .flatMap(row -> SECONDS_OPTION
+                        .matcher(recording.command(row).orElse(""))
+                        .results())
                 .map(seconds -> seconds.group(1) + " seconds per round")
                 .findFirst();
     }
 
     private boolean hasFailed(String row) {
         return recording.command(row).isPresent()
-                && (recording.runs(row, OURS).isEmpty() || recording.failure(row, OURS).isPresent());
+                && (recording.runs(row, OURS).isEmpty()
+                        || recording.failure(row, OURS).isPresent());
     }
 
     /** Returns the rows whose ratio is "above" or "below" 1, the largest difference first. */
@@ -202,7 +228,9 @@ record MarkdownReport(Recording recording, Profile profile) {
     }
 
     private Spread rates() {
-        return Spread.of(recording.comparisons(Figure.PER_SECOND).stream().map(row -> row.ratio().median()).toList());
+        return Spread.of(recording.comparisons(Figure.PER_SECOND).stream()
+                .map(row -> row.ratio().median())
+                .toList());
     }
 
     /** Returns a table row for each number of rounds, with the range of the throughput ratios. */
@@ -211,11 +239,12 @@ record MarkdownReport(Recording recording, Profile profile) {
         for (String row : recording.rows()) {
             List<Double> ratios = recording.ratios(row, Figure.PER_SECOND);
             Spread ratio = Spread.of(ratios);
-            widths.computeIfAbsent(ratios.size(), rounds -> new ArrayList<>()).add(100 * (ratio.max() - ratio.min()) / ratio.median());
+            widths.computeIfAbsent(ratios.size(), rounds -> new ArrayList<>())
+                    .add(100 * (ratio.max() - ratio.min()) / ratio.median());
         }
         widths.remove(0);
-        Stream<String> lines = widths.entrySet().stream()
-                .map(rows -> "| %s | %s | %s |".formatted(
+        Stream<String> lines = widths.entrySet().stream().map(rows -> "| %s | %s | %s |"
+                .formatted(
                         rows.getKey(),
                         rows.getValue().size(),
                         Numbers.text(rows.getKey() == 1 ? Spread.NONE : Spread.of(rows.getValue()))));
@@ -226,14 +255,16 @@ record MarkdownReport(Recording recording, Profile profile) {
         return recording
                 .median(sequential, server, Figure.PER_SECOND)
                 .filter(base -> base > 0)
-                .flatMap(base -> recording.median(row, server, Figure.PER_SECOND).map(rate -> rate / base));
+                .flatMap(
+                        base -> recording.median(row, server, Figure.PER_SECOND).map(rate -> rate / base));
     }
 
     /** Compares the throughput in the last third of a round with that in the first third. */
     private static Optional<Object> drift(List<Double> rates) {
         int third = rates.size() / 3;
         double first = Spread.of(rates.subList(0, third)).median();
-        double last = Spread.of(rates.subList(rates.size() - third, rates.size())).median();
+        double last =
+                Spread.of(rates.subList(rates.size() - third, rates.size())).median();
         return when(third >= 2, first == 0 ? 0 : last / first);
     }
 
@@ -248,6 +279,8 @@ record MarkdownReport(Recording recording, Profile profile) {
                 .flatMap(name -> recording.resource(server, "after", new Figure(name)).stream())
                 .map(Numbers::text)
                 .toArray();
-        return figures.length == 3 ? Optional.of("%s pauses totalling %s ms, the longest %s ms".formatted(figures)) : Optional.empty();
+        return figures.length == 3
+                ? Optional.of("%s pauses totalling %s ms, the longest %s ms".formatted(figures))
+                : Optional.empty();
     }
 }

@@ -1,20 +1,19 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.cluster.ToolRun;
-import java.time.Duration;
-import io.metastore.bench.measure.Sample;
 import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ToolRun;
 import io.metastore.bench.measure.Json;
+import io.metastore.bench.measure.Sample;
 import io.metastore.bench.scenario.Profile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /** Runs the JMH benchmarks on an embedded member to measure allocation per operation. */
 final class MicroBenchmarks {
@@ -110,7 +109,8 @@ final class MicroBenchmarks {
     static Optional<Double> metric(Recording recording, String row, String name) {
         return Json.asMaps(Json.asMap(recording.object(KEY).orElse(null)).get("results"))
                 .filter(result -> String.valueOf(result.get("benchmark")).endsWith("." + BENCHMARKS.get(row)))
-                .map(result -> Json.asMap(Json.asMap(result.get("secondaryMetrics")).get(name)))
+                .map(result ->
+                        Json.asMap(Json.asMap(result.get("secondaryMetrics")).get(name)))
                 .map(metric -> new Sample(0, metric).number("score"))
                 .filter(Double::isFinite)
                 .findFirst();

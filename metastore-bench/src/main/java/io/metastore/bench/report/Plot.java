@@ -1,8 +1,5 @@
 package io.metastore.bench.report;
 
-import java.util.stream.Stream;
-import java.util.function.Function;
-import java.util.Optional;
 import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.scenario.Profile;
 import java.awt.BasicStroke;
@@ -10,12 +7,12 @@ import java.awt.Color;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.knowm.xchart.CategoryChart;
-import org.knowm.xchart.CategoryChartBuilder;
 import org.knowm.xchart.ChartEncoder;
 import org.knowm.xchart.XYChart;
-import org.knowm.xchart.XYChartBuilder;
 import org.knowm.xchart.XYSeries;
 import org.knowm.xchart.internal.chartpart.Chart;
 import org.knowm.xchart.style.Styler;
@@ -114,7 +111,8 @@ enum Plot {
     private List<Line> lines(Recording recording) {
         return Stream.of(Recording.OURS, Recording.ETCD)
                 .flatMap(server -> lines(recording, server))
-                .filter(line -> line.x().size() >= 2 && line.x().size() == line.y().size())
+                .filter(line ->
+                        line.x().size() >= 2 && line.x().size() == line.y().size())
                 .toList();
     }
 
@@ -122,27 +120,32 @@ enum Plot {
         Profile profile = Profile.named(recording.profile());
         Function<String, Optional<Double>> rate = row -> recording.median(row, server, Figure.PER_SECOND);
         return switch (this) {
-            case CLIENTS -> Stream.of(
-                    line("PUT, ", server, profile.clients(), n -> rate.apply("put-clients-" + n)),
-                    line("GET, ", server, profile.clients(), n -> rate.apply("get-clients-" + n)));
-            case VALUE_SIZE -> Stream.of(
-                    line("PUT, ", server, profile.valueBytes(), n -> rate.apply("put-bytes-" + n)),
-                    line("GET, ", server, profile.valueBytes(), n -> rate.apply("get-bytes-" + n)));
+            case CLIENTS ->
+                Stream.of(
+                        line("PUT, ", server, profile.clients(), n -> rate.apply("put-clients-" + n)),
+                        line("GET, ", server, profile.clients(), n -> rate.apply("get-clients-" + n)));
+            case VALUE_SIZE ->
+                Stream.of(
+                        line("PUT, ", server, profile.valueBytes(), n -> rate.apply("put-bytes-" + n)),
+                        line("GET, ", server, profile.valueBytes(), n -> rate.apply("get-bytes-" + n)));
             case WATCH -> Stream.of(line("", server, profile.watchers(), n -> rate.apply("w4-prefix-" + n)));
-            case PERCENTILES -> Stream.of(line("", server, List.of(50, 99, 99.9), percentile -> {
-                String field = "p" + percentile.toString().replace(".", "") + "_us";
-                return recording.median("w1", server, new Figure(field + "/1000"));
-            }));
-            case OVER_TIME -> Stream.of(new Line(
-                    "",
-                    server,
-                    recording.timeline("w2", server, new Figure("at_s")),
-                    recording.timeline("w2", server, new Figure("p99_us/1000"))));
+            case PERCENTILES ->
+                Stream.of(line("", server, List.of(50, 99, 99.9), percentile -> {
+                    String field = "p" + percentile.toString().replace(".", "") + "_us";
+                    return recording.median("w1", server, new Figure(field + "/1000"));
+                }));
+            case OVER_TIME ->
+                Stream.of(new Line(
+                        "",
+                        server,
+                        recording.timeline("w2", server, new Figure("at_s")),
+                        recording.timeline("w2", server, new Figure("p99_us/1000"))));
         };
     }
 
     /** Omits the points without a positive value, which a logarithmic axis cannot show. */
-    private static Line line(String operation, String server, List<? extends Number> xs, Function<Number, Optional<Double>> y) {
+    private static Line line(
+            String operation, String server, List<? extends Number> xs, Function<Number, Optional<Double>> y) {
         Line line = new Line(operation, server, new ArrayList<>(), new ArrayList<>());
         for (Number x : xs) {
             y.apply(x).filter(value -> value > 0).ifPresent(value -> {

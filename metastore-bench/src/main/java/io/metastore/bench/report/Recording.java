@@ -1,18 +1,18 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.scenario.ReportScenarios;
-import io.metastore.bench.measure.Numbers;
-import java.util.Objects;
 import io.metastore.bench.measure.Json;
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.Sample;
 import io.metastore.bench.measure.Samples;
 import io.metastore.bench.measure.Spread;
 import io.metastore.bench.scenario.Profile;
+import io.metastore.bench.scenario.ReportScenarios;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** The raw results of a report, stored as JSON. The report can be rendered again from them. */
@@ -208,8 +208,12 @@ final class Recording {
     /** Returns one value for each interval of the row's last run. */
     List<Double> timeline(String row, String server, Figure figure) {
         List<Sample> runs = runs(row, server);
-        Object timeline = runs.isEmpty() ? null : runs.get(runs.size() - 1).figures().get("timeline");
-        return Json.asMaps(timeline).map(interval -> figure.in(new Sample(0, interval))).filter(Double::isFinite).toList();
+        Object timeline =
+                runs.isEmpty() ? null : runs.get(runs.size() - 1).figures().get("timeline");
+        return Json.asMaps(timeline)
+                .map(interval -> figure.in(new Sample(0, interval)))
+                .filter(Double::isFinite)
+                .toList();
     }
 
     /** Returns whether the row has failed on either server. */

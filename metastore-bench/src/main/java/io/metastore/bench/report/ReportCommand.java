@@ -1,9 +1,9 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.scenario.Profile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -11,12 +11,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code report}: writes the performance report from new measurements or from a recording. */
 @Command(
@@ -33,11 +29,13 @@ public final class ReportCommand extends BenchCommand {
     @Override
     protected int run(PrintWriter out) throws IOException {
         Checkpoint checkpoint = new Checkpoint(options.servers.workDir);
-options.check();
-            // Reads the earlier figures first, because this run may overwrite their file.
-Recording earlier = options.against == null ? null : ReportFiles.read(options.against);
-// New figures are rounded through JSON, so that --from reproduces the report exactly.
-Recording recording = options.from != null ? ReportFiles.read(options.from) : Recording.read(measure(checkpoint).toJson());
+        options.check();
+        // Reads the earlier figures first, because this run may overwrite their file.
+        Recording earlier = options.against == null ? null : ReportFiles.read(options.against);
+        // New figures are rounded through JSON, so that --from reproduces the report exactly.
+        Recording recording = options.from != null
+                ? ReportFiles.read(options.from)
+                : Recording.read(measure(checkpoint).toJson());
         ReportFiles files = new ReportFiles(options.out);
         files.write(recording, options.from == null);
         if (options.from == null) {

@@ -1,8 +1,8 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.scenario.Profile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,7 +87,7 @@ final class ReportOptions {
         if (endpoint != null && (etcd != null || servers.launcher != null)) {
             throw new IllegalArgumentException("--endpoint cannot be combined with --etcd or --metastore");
         }
-Numbers.requireRange("--repeat-seconds", repeatSeconds, 0, 86_400);
+        Numbers.requireRange("--repeat-seconds", repeatSeconds, 0, 86_400);
         if (resume && from != null) {
             throw new IllegalArgumentException("--resume and --from cannot be combined");
         }

@@ -1,6 +1,5 @@
 package io.metastore.bench.report;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

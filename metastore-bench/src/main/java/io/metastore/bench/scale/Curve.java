@@ -1,6 +1,5 @@
 package io.metastore.bench.scale;
 
-import java.util.stream.Stream;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.driver.LoadResult;
@@ -10,8 +9,8 @@ import io.metastore.bench.load.Loads;
 import io.metastore.bench.load.WatchPlan;
 import io.metastore.bench.measure.Sample;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A dimension that grows, and the measurements at each size, each on a new server. */
 enum Curve {

@@ -1,6 +1,5 @@
 package io.metastore.bench.scale;
 
-import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProcess;
@@ -9,6 +8,7 @@ import io.metastore.bench.measure.Json;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.Sample;
+import io.metastore.bench.runner.BenchCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -18,14 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code scale}: prints the cost of an operation as one dimension grows. */
 @Command(
@@ -73,13 +69,13 @@ public final class ScaleCommand extends BenchCommand {
 
     @Override
     protected int run(PrintWriter out) throws IOException {
-            if (!(windowSeconds > 0 && windowSeconds <= 600 && warmupSeconds >= 0 && warmupSeconds <= 600)) {
-                throw new IllegalArgumentException(
-                        "duration out of range, in seconds: %s, %s".formatted(windowSeconds, warmupSeconds));
-            }
-List<Curve> chosen = (curves.isEmpty() ? Curve.labels() : curves)
-                    .stream().map(Curve::labelled).toList();
-ServerProgram program = servers.metastore().with("--max-leases=0"); // the lease curve exceeds a million leases
+        if (!(windowSeconds > 0 && windowSeconds <= 600 && warmupSeconds >= 0 && warmupSeconds <= 600)) {
+            throw new IllegalArgumentException(
+                    "duration out of range, in seconds: %s, %s".formatted(windowSeconds, warmupSeconds));
+        }
+        List<Curve> chosen = (curves.isEmpty() ? Curve.labels() : curves)
+                .stream().map(Curve::labelled).toList();
+        ServerProgram program = servers.metastore().with("--max-leases=0"); // the lease curve exceeds a million leases
         List<Map<String, Object>> numbers = new ArrayList<>();
         List<String> skipped = new ArrayList<>();
         out.print(Markdown.table(COLUMNS, List.of()));
@@ -115,7 +111,8 @@ ServerProgram program = servers.metastore().with("--max-leases=0"); // the lease
         ServerProcess server = launcher.startFresh(program);
         try {
             return curve.measure(
-                    new Curve.Bench(launcher, server, Numbers.duration(warmupSeconds), Numbers.duration(windowSeconds)), size);
+                    new Curve.Bench(launcher, server, Numbers.duration(warmupSeconds), Numbers.duration(windowSeconds)),
+                    size);
         } catch (IllegalStateException | IllegalArgumentException e) {
             skipped.add(String.format(Locale.ROOT, "%s %,d: %s", curve.label(), size, e.getMessage()));
             return List.of();

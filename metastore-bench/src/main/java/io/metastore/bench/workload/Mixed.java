@@ -1,17 +1,16 @@
 package io.metastore.bench.workload;
 
 import static io.metastore.bench.client.CallKind.DELETE;
-import static io.metastore.bench.client.CallKind.RANGE;
 import static io.metastore.bench.client.CallKind.GET;
 import static io.metastore.bench.client.CallKind.PUT;
+import static io.metastore.bench.client.CallKind.RANGE;
+
 import io.metastore.bench.client.CallKind;
 import io.metastore.bench.client.Request;
 import io.metastore.bench.driver.Call;
 import io.metastore.bench.driver.Phase;
 import io.metastore.bench.driver.Plan;
 import io.metastore.bench.driver.Script;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -61,7 +60,10 @@ final class Mixed {
                     "a fixed rate needs --mode=ratio: fixed roles would skew the operation mix");
         }
         Mixed mixed = new Mixed(session, mode);
-        Phase phase = session.run("W3", plan, worker -> mode == Mode.RATIO ? mixed.randomMix(worker) : mixed.fixed(worker, plan.workers() / 10));
+        Phase phase = session.run(
+                "W3",
+                plan,
+                worker -> mode == Mode.RATIO ? mixed.randomMix(worker) : mixed.fixed(worker, plan.workers() / 10));
         String title = "mixed, " + mode.name().toLowerCase(Locale.ROOT) + ": " + plan.workers() + " workers";
         List<Row> rows = Row.of("all", phase, PUT, GET, RANGE, DELETE);
         return session.result(Published.W3, title, plan, phase, rows, Map.of());

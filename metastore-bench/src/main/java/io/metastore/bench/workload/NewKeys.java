@@ -31,7 +31,8 @@ final class NewKeys {
     static WorkloadResult sustained(Session session, Plan plan) {
         Phase phase = session.run("W2", plan, worker -> {
             String prefix = "/sustained/client-" + worker + "/op-";
-            return (number, startNanos) -> Call.of(Request.put(session.key(prefix + number), Session.bytes("value-" + number)));
+            return (number, startNanos) ->
+                    Call.of(Request.put(session.key(prefix + number), Session.bytes("value-" + number)));
         });
         String title = "sustained: " + plan.workers() + " workers, PUT of new keys";
         return session.result(Published.W2, title, plan, phase, Row.of("put", phase), Map.of());
@@ -48,6 +49,7 @@ final class NewKeys {
             });
         });
         String title = "transactions: " + plan.workers() + " workers, create if absent";
-        return session.result(Published.W5, title, plan, phase, Row.of("txn", phase), Map.of("keys_that_existed", existed[0]));
+        return session.result(
+                Published.W5, title, plan, phase, Row.of("txn", phase), Map.of("keys_that_existed", existed[0]));
     }
 }

@@ -18,7 +18,8 @@ record Row(String name, double perSecond, Latency latency) {
 
     /** Returns a row for the phase's operations, and one for each of the given kinds of call that occurred. */
     static List<Row> of(String name, Phase phase, CallKind... kinds) {
-        List<Row> rows = new ArrayList<>(List.of(new Row(name, phase, phase.recorder().operationLatency())));
+        List<Row> rows =
+                new ArrayList<>(List.of(new Row(name, phase, phase.recorder().operationLatency())));
         for (CallKind kind : kinds) {
             if (phase.recorder().hasRecorded(kind)) {
                 rows.add(new Row(kind.label(), phase, phase.recorder().callLatency(kind)));

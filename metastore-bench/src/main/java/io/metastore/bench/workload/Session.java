@@ -1,7 +1,5 @@
 package io.metastore.bench.workload;
 
-import java.util.stream.IntStream;
-import java.util.function.IntFunction;
 import io.metastore.bench.client.EtcdClient;
 import io.metastore.bench.driver.ClientKind;
 import io.metastore.bench.driver.LoadTarget;
@@ -17,6 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /** The target, client, key prefix and progress display of a workload. A strict one allows no error. */
 record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress progress, boolean strict) {
@@ -35,7 +35,8 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
 
     /** Runs one phase on new connections. */
     Phase run(String name, Plan plan, IntFunction<Script> scriptOfWorker) {
-        List<Script> scripts = IntStream.range(0, plan.workers()).mapToObj(scriptOfWorker).toList();
+        List<Script> scripts =
+                IntStream.range(0, plan.workers()).mapToObj(scriptOfWorker).toList();
         try (EtcdClient open = connect()) {
             return run(name, plan, scripts, open);
         }
@@ -53,7 +54,8 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
     }
 
     /** Summarizes a workload of one phase, whose name begins with the workload's ID. */
-    WorkloadResult result(Published published, String title, Plan plan, Phase phase, List<Row> rows, Map<String, Object> details) {
+    WorkloadResult result(
+            Published published, String title, Plan plan, Phase phase, List<Row> rows, Map<String, Object> details) {
         return new WorkloadResult(
                 phase.name().split(" ", -1)[0],
                 title + "; " + conditions(plan),

@@ -1,6 +1,5 @@
 package io.metastore.bench.workload;
 
-import java.util.Map;
 import io.metastore.bench.client.CallKind;
 import io.metastore.bench.client.Request;
 import io.metastore.bench.client.ResponseCheck;
@@ -8,9 +7,8 @@ import io.metastore.bench.driver.Call;
 import io.metastore.bench.driver.Phase;
 import io.metastore.bench.driver.Plan;
 import io.metastore.bench.driver.Script;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SplittableRandom;
 
 /** Repeats one kind of operation over the network, so that it can be compared between servers. */
@@ -70,8 +68,10 @@ final class SingleOperation {
     private WorkloadResult run(Plan plan) {
         fill(plan);
         Phase phase = session.run("single " + operation, plan, this::script);
-        String title = "%s: %s workers, values of %s bytes".formatted(operation.name().toLowerCase(Locale.ROOT), plan.workers(), keys.valueBytes());
-        return session.result(Published.SINGLE, title, plan, phase, Row.of("operation", phase, CallKind.values()), Map.of());
+        String title = "%s: %s workers, values of %s bytes"
+                .formatted(operation.name().toLowerCase(Locale.ROOT), plan.workers(), keys.valueBytes());
+        return session.result(
+                Published.SINGLE, title, plan, phase, Row.of("operation", phase, CallKind.values()), Map.of());
     }
 
     private int readKeys() {
@@ -85,7 +85,11 @@ final class SingleOperation {
         int workers = Math.min(FILLERS, readKeys());
         long each = (readKeys() + workers - 1L) / workers;
         Plan filling = new Plan(workers, each, plan.time().plusSeconds(60), 0);
-        Phase phase = session.run("fill", filling, worker -> (number, startNanos) -> Call.of(Request.put(readKey((number * workers + worker) % readKeys()), value)));
+        Phase phase = session.run(
+                "fill",
+                filling,
+                worker -> (number, startNanos) ->
+                        Call.of(Request.put(readKey((number * workers + worker) % readKeys()), value)));
         if (phase.recorder().errors().total() > 0 || !phase.failures().isEmpty()) {
             throw new IllegalStateException("failed to preload the keys to read: %s %s"
                     .formatted(phase.recorder().errors().byText(), phase.failures()));

@@ -5,7 +5,6 @@ import io.metastore.bench.driver.Call;
 import io.metastore.bench.driver.Plan;
 import io.metastore.bench.driver.Script;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**

@@ -93,7 +93,8 @@ final class WatchScale {
         details.put("events_unexpected", watchers.counts().unexpected);
         List<String> failures = new ArrayList<>(phase.failures());
         failures.addAll(watchers.failures());
-        String title = "watch scalability: %s watchers of %s on %s stream%s, %s writing".formatted(
+        String title = "watch scalability: %s watchers of %s on %s stream%s, %s writing"
+                .formatted(
                         layout.count(),
                         layout.sharedPrefix() ? "one prefix" : "a key each",
                         layout.streams(),

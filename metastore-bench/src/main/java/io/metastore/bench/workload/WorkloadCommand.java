@@ -37,9 +37,7 @@ public final class WorkloadCommand {
 
     @Command(name = "W1", description = "large scale: 50 workers each put and get 1000 keys")
     int largeScale(@Mixin WorkloadOptions options) {
-        return run(
-                options,
-                session -> NewKeys.largeScale(session, options.counted(50, 1_000)));
+        return run(options, session -> NewKeys.largeScale(session, options.counted(50, 1_000)));
     }
 
     @Command(name = "W2", description = "sustained: 20 workers put new keys for 30 s")

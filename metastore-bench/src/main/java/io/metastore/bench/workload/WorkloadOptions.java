@@ -1,11 +1,11 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.driver.ClientKind;
 import io.metastore.bench.driver.LoadTarget;
 import io.metastore.bench.driver.Plan;
+import io.metastore.bench.measure.Numbers;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +84,7 @@ final class WorkloadOptions {
     Path json;
 
     LoadTarget target() {
-Numbers.requireRange("connections", connections, 1, 10_000);
+        Numbers.requireRange("connections", connections, 1, 10_000);
         return LoadTarget.of(new ClientEventLoop(), Endpoint.parse(endpoint), connections, serverPid);
     }
 

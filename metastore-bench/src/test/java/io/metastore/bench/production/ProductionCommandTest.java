@@ -1,6 +1,5 @@
 package io.metastore.bench.production;
 
-import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.bench.CommandRun;
@@ -10,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -178,7 +178,9 @@ class ProductionCommandTest {
                     .map(option -> " --" + option.group(1) + "=")
                     .toArray(String[]::new);
             assertThat(options).isNotEmpty();
-            assertThat(Files.readString(dir.resolve("driver.calls"))).startsWith(command + " ").contains(options);
+            assertThat(Files.readString(dir.resolve("driver.calls")))
+                    .startsWith(command + " ")
+                    .contains(options);
         }
     }
 

@@ -104,7 +104,7 @@ class ReportCommandTest {
     void showsBothServersAndThePublishedResults() throws Exception {
         assertThat(fromRecorded())
                 .contains("| Large-scale load, PUT+GET pairs/s | 538 | 4,391 | 0.12 | 1,014.59 / 372.68 |\n")
-.doesNotContain("peedup over")
+                .doesNotContain("peedup over")
                 .contains(
                         "| Throughput, txn/s | 3,343 (2,229..4,457) | 5,559 | 0.40 | none; its pass threshold was 150 |")
                 .contains("metastore-bench workload W5 --workers=10 --ops=10");

@@ -1,8 +1,7 @@
 package io.metastore.bench.client.http1;
 
-import io.metastore.bench.client.Response;
 import io.metastore.bench.client.Caller.Callback;
-import io.metastore.bench.client.http2.ByteSink;
+import io.metastore.bench.client.Response;
 import io.metastore.bench.client.http2.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;

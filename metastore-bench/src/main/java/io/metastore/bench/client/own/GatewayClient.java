@@ -2,15 +2,12 @@ package io.metastore.bench.client.own;
 
 import io.metastore.bench.client.Caller;
 import io.metastore.bench.client.Request;
-import io.metastore.bench.client.Response;
 import io.metastore.bench.client.WatchListener;
 import io.metastore.bench.client.WatchSpec;
 import io.metastore.bench.client.http1.PostConnection;
 import io.metastore.bench.client.http2.Access;
-import io.metastore.bench.client.http2.ByteSink;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -42,8 +39,8 @@ public final class GatewayClient extends EventLoopClient {
 
     private static String encode(Request.Put put) {
         Base64.Encoder base64 = Base64.getEncoder();
-        return "{\"key\":\"" + base64.encodeToString(put.key()) + "\",\"value\":\""
-                + base64.encodeToString(put.value()) + "\"}";
+        return "{\"key\":\"" + base64.encodeToString(put.key()) + "\",\"value\":\"" + base64.encodeToString(put.value())
+                + "\"}";
     }
 
     @Override

@@ -79,60 +79,8 @@ public final class CapacityCommand extends DriverCommand {
         if (hasEtcdOption()) {
             throw new IllegalArgumentException("capacity measures only MetaStore, so it takes no --etcd");
         }
-        ServerProgram server = metastore();
-        List<String> notes = prepare(List.of(server));
-        Map<String, String> figures = runOnce(
-                server, "--cgroup=" + (cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath()));
-        String failed = figures.getOrDefault("failed-requests", Numbers.NOT_MEASURED);
-        notes.add("members: " + members + "; nodes: " + nodes + "; data: " + figures.get("fill-mb")
-                + " MB; failed requests: " + failed);
-        notes.add("page cache: " + pageCache(figures));
-        out.print(Markdown.list(notes) + "\n" + steps(figures) + "\n" + footprints(figures));
-        return failed.equals("0") ? 0 : 1;
-    }
-
-    private static String pageCache(Map<String, String> figures) {
-        if (figures.containsKey("cgroup-mib")) {
-            return "within a cgroup limit of " + figures.get("cgroup-mib") + " MiB for all members";
-        }
-        return figures.containsKey("evictions-per-second")
-                ? "the members' files were evicted " + figures.get("evictions-per-second") + " times a second"
-                : "not limited";
-    }
-
-    private static String steps(Map<String, String> figures) {
-        List<String> columns = List.of("ms", "heartbeat-p99-ms", "update-p99-ms", "read-p99-ms", "errors");
-        return Markdown.table(
-                List.of(
-                        "Step",
-                        "Time, ms",
-                        "Heartbeat p99, ms",
-                        "Pod update p99, ms",
-                        "Read p99, ms",
-                        "Failed requests"),
-                Stream.of(
-                                "fill",
-                                "first-compaction",
-                                "steady",
-                                "compaction",
-                                "reboot",
-                                "replace",
-                                "hash",
-                                "backup",
-                                "status",
-                                "restore",
-                                "restored-start")
-                        .filter(step -> figures.containsKey(step + "-ms") || figures.containsKey(step + "-errors"))
-                        .map(step -> row(step, step, columns, figures))
-                        .toList());
-    }
-
-    private static String footprints(Map<String, String> figures) {
-        return Markdown.table(
-                List.of("Per member after", "Disk, MiB", "Anonymous memory, MiB", "RSS, MiB"),
-                Stream.of("fill", "steady", "restored")
-                        .filter(step -> figures.containsKey(step + "-disk-mib"))
-                        .map(step -> row(step, step, List.of("disk-mib", "anonymous-mib", "rss-mib"), figures))
-                        .toList());
+        String directory = cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath().toString();
+        Map<String, String> figures = runOnce(out, metastore(), List.of(metastore()), "--cgroup=" + directory);
+        return "0".equals(figures.get("failed-requests")) ? 0 : 1;
     }
 }

@@ -21,18 +21,6 @@ import picocli.CommandLine.Option;
                 + " TCP proxy. Verifies writes, watches and a lock, and reports the write pause. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class CutoverCommand extends DriverCommand {
-    private record Row(String figure, String label) {}
-
-    private static final List<Row> ROWS = List.of(
-            new Row("pause-ms", "Write pause, ms"),
-            new Row("fenced-ms", "From the fence until the standby is writable, ms"),
-            new Row("promote-ms", "The whole promote command, ms"),
-            new Row("pause-before-ms", "Longest pause before the promotion, ms"),
-            new Row("writes-per-s", "Writes per second before the promotion"),
-            new Row("seed-ms", "Start, seed and verification of the standby, ms"),
-            new Row("acknowledged-writes", "Acknowledged writes, all verified"),
-            new Row("failed-writes", "Failed writes"));
-
     @Option(names = "--kube-apiserver", description = "kube-apiserver executable (default: from PATH)")
     private @Nullable Path kubeApiServer;
 
@@ -48,17 +36,7 @@ public final class CutoverCommand extends DriverCommand {
     int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
-        List<String> notes = prepare(List.of(etcd(), metastore(), apiServer));
-        Map<String, String> figures = runOnce(
-                metastore(),
-                "--etcd=" + etcd().binary(),
-                "--kube-apiserver=" + apiServer.binary(),
-                "--members=3",
-                "--source-members=3");
-        List<List<String>> rows = ROWS.stream()
-                .map(row -> List.of(row.label(), figures.getOrDefault(row.figure(), Numbers.NOT_MEASURED)))
-                .toList();
-        out.print(Markdown.list(notes) + "\n" + Markdown.table(List.of("Cutover", megabytes + " MB"), rows));
+        runOnce(out, metastore(), List.of(etcd(), metastore(), apiServer), "--etcd=" + etcd().binary(), "--kube-apiserver=" + apiServer.binary(), "--members=3", "--source-members=3");
         return 0;
     }
 }

@@ -1,5 +1,8 @@
 package io.metastore.bench.production;
 
+import java.util.stream.Collectors;
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Template;
 import static io.metastore.bench.measure.Numbers.requireRange;
 
 import io.metastore.bench.cluster.Environment;
@@ -104,21 +107,29 @@ abstract class DriverCommand extends BenchCommand {
         return arguments;
     }
 
-    /** Runs the driver once, and returns its formatted figures by name. */
-    Map<String, String> runOnce(ServerProgram server, String... derived) throws IOException {
+    /** Runs the driver once, prints the command's template, and returns the formatted figures by name. */
+    Map<String, String> runOnce(PrintWriter out, ServerProgram server, List<ServerProgram> described, String... derived) throws IOException {
+        List<String> notes = prepare(described);
         Map<String, String> figures = new HashMap<>();
         driver().run(driverArguments(server, derived), (figure, value) -> {
             log(figure + " " + value);
             figures.put(figure, value == Math.rint(value) ? Numbers.format("%,.0f", value) : Numbers.text(value));
         });
+        out.print(Markdown.list(notes));
+        out.print(Template.render(getClass(), spec.name() + ".template", (name, words) -> value(name, words, figures)));
         return figures;
     }
 
-    /** Returns a table row with the figures {@code PREFIX-NAME}. */
-    static List<String> row(String label, String prefix, List<String> names, Map<String, String> figures) {
-        List<String> cells = new ArrayList<>(List.of(label));
-        names.forEach(name -> cells.add(figures.getOrDefault(prefix + "-" + name, Numbers.NOT_MEASURED)));
-        return cells;
+    private @Nullable Object value(String name, List<String> words, Map<String, String> figures) {
+        String first = words.get(0);
+        return switch (name) {
+            case "option" -> spec.findOption(first).getValue();
+            case "tenths" -> Numbers.text(spec.findOption(first).<Integer>getValue() * Double.parseDouble(words.get(1)) / 10);
+            case "figure" -> figures.getOrDefault(first, Numbers.NOT_MEASURED);
+            case "measured" -> words.stream().filter(figures::containsKey).findFirst().map(figures::get).orElse(null);
+            case "cells" -> words.stream().skip(1).map(column -> figures.getOrDefault(first + "-" + column, Numbers.NOT_MEASURED)).collect(Collectors.joining(" | "));
+            default -> throw new IllegalArgumentException("unknown value " + name);
+        };
     }
 
     void log(String line) {

@@ -16,11 +16,6 @@ import picocli.CommandLine.Option;
         description = "Reports etcd's write latency while a standby seeds, verifies and resumes. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class StandbyImpactCommand extends DriverCommand {
-    private static final List<String> PHASES = List.of("idle", "snapshot", "seed", "verify", "resume", "reverify");
-    private static final List<String> FIGURES = List.of("ms", "put-p50-ms", "put-p99-ms", "put-max-ms");
-    private static final List<String> COLUMNS =
-            List.of("Phase", "Duration, ms", "Put p50, ms", "Put p99, ms", "Put max, ms");
-
     @Option(names = "--megabytes", defaultValue = "500", description = "initial data in etcd (${DEFAULT-VALUE})")
     private int megabytes;
 
@@ -55,14 +50,7 @@ public final class StandbyImpactCommand extends DriverCommand {
         requireRange("--seconds", seconds, 1, 600);
         requireRange("--members", members, 1, 7);
         requireRange("--source-members", sourceMembers, 1, 7);
-        List<String> notes = prepare(List.of(etcd(), metastore()));
-        notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
-        notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB, with a backlog of " + backlog);
-        Map<String, String> figures = runOnce(metastore(), "--etcd=" + etcd().binary());
-        List<List<String>> rows = PHASES.stream()
-                .map(phase -> row(phase, phase, FIGURES, figures))
-                .toList();
-        out.print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
+        runOnce(out, metastore(), List.of(etcd(), metastore()), "--etcd=" + etcd().binary());
         return 0;
     }
 }

@@ -20,12 +20,6 @@ import picocli.CommandLine.Option;
                 + " Needs Go.",
         mixinStandardHelpOptions = true)
 public final class StandbyLagCommand extends DriverCommand {
-    private static final int WINDOWS = 10;
-    private static final List<String> FIGURES =
-            List.of("writes-per-s", "lag-p50-ms", "lag-p99-ms", "lag-max-ms", "anon-mib");
-    private static final List<String> COLUMNS =
-            List.of("Until second", "Writes/s", "Lag p50, ms", "Lag p99, ms", "Lag max, ms", "Anonymous memory, MiB");
-
     @Option(names = "--rate", defaultValue = "1000", description = "writes per second (${DEFAULT-VALUE})")
     private int rate;
 
@@ -61,18 +55,7 @@ public final class StandbyLagCommand extends DriverCommand {
         requireRange("--source-members", sourceMembers, 1, 7);
         requireRange("--memory-mib", memoryMib, 256, 1 << 20);
         ServerProgram standby = metastore().with("--memory-budget=" + ((long) memoryMib << 20));
-        List<String> notes = prepare(List.of(etcd(), standby));
-        notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
-        notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB");
-        Map<String, String> figures = runOnce(standby, "--etcd=" + etcd().binary());
-        notes.add("put p99 on etcd, ms: " + figures.get("put-p99-ms"));
-        notes.add("CPU per standby member, millicores: " + figures.get("standby-millicores"));
-        List<List<String>> rows = new ArrayList<>();
-        for (int window = 1; window <= WINDOWS; window++) {
-            rows.add(row(Numbers.text((double) seconds * window / WINDOWS), "window-" + window, FIGURES, figures));
-        }
-        rows.add(row("Whole run", "all", FIGURES, figures));
-        out.print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
+        runOnce(out, standby, List.of(etcd(), standby), "--etcd=" + etcd().binary());
         return 0;
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.Template;
 import static io.metastore.bench.report.Recording.ETCD;
 import static io.metastore.bench.report.Recording.OURS;
 import static java.util.stream.Collectors.joining;
@@ -35,11 +36,7 @@ record MarkdownReport(Recording recording, Profile profile) {
 
     static String of(Recording recording) {
         MarkdownReport report = new MarkdownReport(recording, Profile.named(recording.profile()));
-        try (InputStream template = MarkdownReport.class.getResourceAsStream("performance-report.template")) {
-            return Template.render(new String(template.readAllBytes(), StandardCharsets.UTF_8), report::value);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return Template.render(MarkdownReport.class, "performance-report.template", report::value);
     }
 
     /** Returns null if the recording lacks the value. */
@@ -96,11 +93,7 @@ record MarkdownReport(Recording recording, Profile profile) {
                                 .filter(rows -> rows > 0);
                     case "count" -> differing(first, second).size();
                     case "largest" ->
-                        join(
-                                differing(first, second).stream()
-                                        .limit(MAX_LISTED_ROWS)
-                                        .map(Comparison::text),
-                                ", ");
+largest(first, second);
                     case "lowest-rate" -> rates().min();
                     case "median-rate" -> rates().median();
                     case "highest-rate" -> rates().max();
@@ -225,6 +218,10 @@ record MarkdownReport(Recording recording, Profile profile) {
                 .filter(row -> sign * row.ratio().median() > sign)
                 .sorted(Comparator.comparingDouble(row -> -sign * row.ratio().median()))
                 .toList();
+    }
+
+    private Optional<String> largest(String figure, String side) {
+        return join(differing(figure, side).stream().limit(MAX_LISTED_ROWS).map(Comparison::text), ", ");
     }
 
     private Spread rates() {

@@ -145,7 +145,35 @@ class ProductionCommandTest {
                 "--work-dir=" + dir));
 
         assertThat(Files.readString(dir.resolve("driver.calls"))).contains(" --evict=true ");
-        assertThat(run.out()).contains("page cache: the members' files were evicted 4.5");
+        assertThat(run.out()).contains("page cache: the members' files were evicted 4.5").doesNotContain("not limited");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "cutover, pause-ms, '| Write pause, ms | 1,500 |', | Failed writes | not measured |",
+        "standby, window-3-writes-per-s, '| 36.0 | 1,500 | not measured |', 1 of etcd",
+        "standby-impact, seed-ms, '| seed | 1,500 | not measured |', with a backlog of 150000"
+    })
+    void migrationCommandsPrintTheirTables(String command, String figure, String row, String other) throws IOException {
+        CommandRun run = runCommand(command, "echo " + figure + " 1500");
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.out()).contains(row, other);
+    }
+
+    private CommandRun runCommand(String command, String driver) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(
+                command,
+                "--driver=" + script("driver", driver),
+                "--metastore=" + script("metastore", ""),
+                "--work-dir=" + dir));
+        if (!command.equals("capacity")) {
+            arguments.add("--etcd=" + script("etcd", ""));
+        }
+        if (command.equals("cutover")) {
+            arguments.add("--kube-apiserver=" + script("kube-apiserver", ""));
+        }
+        return CommandRun.of(arguments);
     }
 
     /** The driver has no defaults, and panics if it reads an option that its command did not pass. */
@@ -158,19 +186,9 @@ class ProductionCommandTest {
         "standby-impact, main pair impact"
     })
     void passesEveryOptionThatTheDriverReads(String command, String sources) throws IOException {
-        List<String> arguments = new ArrayList<>(List.of(
-                command,
-                "--driver=" + script("driver", "echo \"$@\" >\"$0.calls\"; echo failed-requests 0"),
-                "--metastore=" + script("metastore", ""),
-                "--work-dir=" + dir));
-        if (!command.equals("capacity")) {
-            arguments.add("--etcd=" + script("etcd", ""));
-        }
-        if (command.equals("cutover")) {
-            arguments.add("--kube-apiserver=" + script("kube-apiserver", ""));
-        }
+        CommandRun run = runCommand(command, "echo \"$@\" >\"$0.calls\"; echo failed-requests 0");
 
-        assertThat(CommandRun.of(arguments).exitCode()).isZero();
+        assertThat(run.exitCode()).isZero();
         for (String source : sources.split(" ", -1)) {
             String[] options = Pattern.compile("\\bo\\.\\w+\\(\"([a-z-]+)\"\\)")
                     .matcher(Files.readString(Path.of("src/main/go", source + ".go")))

@@ -1,5 +1,9 @@
-package io.metastore.bench.report;
+package io.metastore.bench.measure;
 
+import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
+import java.io.InputStream;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code @define block parameters} and {@code @end} name lines, which {@code @use block arguments} renders.
  * </ul>
  */
-final class Template {
+public final class Template {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$(\\w+)|\\{\\{(.+?)(?: \\? (.+?))?}}");
     private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|\\S+");
     private static final Pattern OPENING = Pattern.compile("@(if|for|define) .*");
@@ -36,7 +40,15 @@ final class Template {
         this.values = values;
     }
 
-    /** The function returns the value for a name and its arguments, or null if it is missing. */
+    /** Renders a resource of the class's package. The function returns a named value, or null if it is missing. */
+    public static String render(Class<?> owner, String resource, BiFunction<String, List<String>, @Nullable Object> values) {
+        try (InputStream text = owner.getResourceAsStream(resource)) {
+            return render(new String(text.readAllBytes(), StandardCharsets.UTF_8), values);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     static String render(String text, BiFunction<String, List<String>, @Nullable Object> values) {
         Template template = new Template(values);
         template.render(text.lines().toList());

@@ -1,4 +1,4 @@
-package io.metastore.bench.report;
+package io.metastore.bench.measure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;

@@ -17,8 +17,7 @@ import java.util.Map;
  * Disk use over time under 2 MiB/s of overwrites with auto-compaction. The load needs little CPU, so both servers run
  * at once.
  */
-final class ChurnRows {
-    static final String ID = "disk-churn";
+record ChurnRows(ServerLauncher launcher, CompareOptions options, Report report) {
     private static final KeySpace HOT_KEYS = new KeySpace("bench/hot/", 4);
     private static final int HOT_VALUE_BYTES = 256 << 10;
     private static final int HOT_PUTS_PER_SECOND = 8;
@@ -29,9 +28,7 @@ final class ChurnRows {
     private static final int PERIOD_SECONDS = 60;
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    private ChurnRows() {}
-
-    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
+    void run(String id) {
         List<ServerProcess> servers = launcher.programs().stream()
                 .map(program -> launcher.startFresh(
                         program.with("--auto-compaction-mode=periodic", "--auto-compaction-retention=10s")))
@@ -50,7 +47,7 @@ final class ChurnRows {
             }
             Pause.millis(Math.max(0, second * 1_000L - (System.nanoTime() - start) / 1_000_000));
             if (second == end) {
-                report.add(ID, minute, Map.of());
+                report.add(id, minute, Map.of());
                 minute = new Samples();
             }
         }

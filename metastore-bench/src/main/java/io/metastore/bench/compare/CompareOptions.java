@@ -150,18 +150,6 @@ final class CompareOptions {
         return (int) Math.max(1, count * dataScale);
     }
 
-    int snapshotKeys(int valueBytes) {
-        return keys(snapshotGigabytes, valueBytes);
-    }
-
-    int defragKeys(int valueBytes) {
-        return keys(defragGigabytes / 2, valueBytes);
-    }
-
-    private static int keys(double gigabytes, int valueBytes) {
-        return (int) Math.max(1, gigabytes * 1e9 / valueBytes);
-    }
-
     ServerLauncher launcher(List<ServerProgram> programs) throws IOException {
         return new ServerLauncher(servers.workDir, quotaBytes, connections, programs);
     }

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 
 /** The duration of a cluster event, and put latency before and during it, over several rounds. */
 final class DisturbedPuts {
+    static final String P99_RATIO = "p99 meanwhile against before";
     private static final String FAILED = "puts failed meanwhile, in all";
 
     private final String durationLabel;
@@ -27,15 +28,21 @@ final class DisturbedPuts {
     void add(String server, double seconds, LoadResult before, LoadResult meanwhile) {
         Sample sample = new Sample(samples.of(server).size());
         sample.put(durationLabel, seconds);
-        ConcurrentPuts.putP99(sample, before, meanwhile);
+        putP99(sample, before, meanwhile);
         samples.add(server, sample.figures());
         failed.merge(server, meanwhile.errors(), Long::sum);
         Map<String, Long> texts = errors.computeIfAbsent(server, unused -> new TreeMap<>());
         meanwhile.errorTexts().forEach((text, count) -> texts.merge(text, count, Long::sum));
     }
 
+    static void putP99(Sample sample, LoadResult before, LoadResult meanwhile) {
+        sample.put("p99 of puts before, ms", before.latency().p99Micros() / 1e3);
+        sample.put("p99 of puts meanwhile, ms", meanwhile.latency().p99Micros() / 1e3);
+        sample.put(P99_RATIO, meanwhile.latency().p99Micros() / before.latency().p99Micros());
+    }
+
     void report(Report report, String id, Goal durationGoal) {
-        report.add(id, samples, Map.of(durationLabel, durationGoal, ConcurrentPuts.P99_RATIO, Goal.atMost(3)));
+        report.add(id, samples, Map.of(durationLabel, durationGoal, P99_RATIO, Goal.atMost(3)));
         Samples totals = new Samples();
         failed.forEach((server, count) -> totals.add(server, Map.of(FAILED, count)));
         report.add(id, totals, Map.of(FAILED, Goal.atMost(0)));

@@ -24,8 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Measures the write outage after the leader of three members is killed. New puts go to both followers continuously,
  * because a put that is already in flight may wait for its full timeout.
  */
-final class FailoverRows {
-    static final String ID = "three-failover";
+record FailoverRows(ServerLauncher launcher, CompareOptions options, Report report) {
     private static final int IN_FLIGHT = 32;
     private static final int BETWEEN_PROBES_MILLIS = 50;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -33,18 +32,16 @@ final class FailoverRows {
     private static final int VALUE_BYTES = 256;
     private static final Window ONE = new Window(1, Duration.ZERO, Duration.ofMillis(1));
 
-    private FailoverRows() {}
-
-    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
-        Spread etcd = Spread.of(gaps(launcher, options, launcher.programs().get(0)));
+    void run(String id) {
+        Spread etcd = Spread.of(gaps(launcher.programs().get(0)));
         launcher.stopAll();
-        Spread ours = Spread.of(gaps(launcher, options, launcher.programs().get(1)));
-        report.add(new MeasureRow(ID, "leader killed to next acknowledged put, s", etcd, ours, Goal.atMost(2)));
+        Spread ours = Spread.of(gaps(launcher.programs().get(1)));
+        report.add(new MeasureRow(id, "leader killed to next acknowledged put, s", etcd, ours, Goal.atMost(2)));
         report.add(new MeasureRow(
-                ID, "the longest of these, s", Spread.of(etcd.max()), Spread.of(ours.max()), Goal.atMost(5)));
+                id, "the longest of these, s", Spread.of(etcd.max()), Spread.of(ours.max()), Goal.atMost(5)));
     }
 
-    private static List<Double> gaps(ServerLauncher launcher, CompareOptions options, ServerProgram program) {
+    private List<Double> gaps(ServerProgram program) {
         List<ServerProcess> members =
                 new ArrayList<>(launcher.startCluster(program, 3).members());
         List<Double> seconds = new ArrayList<>();
@@ -58,7 +55,7 @@ final class FailoverRows {
                             i == 0 ? options.warmup(Timing.LONG) : options.window(Timing.LONG)))
                     .orThrow();
             members.remove(leader);
-            seconds.add(gap(launcher, leader, members));
+            seconds.add(gap(leader, members));
             ServerLauncher.progress(
                     String.format(Locale.ROOT, "%s had no leader for %.2f s", program.name(), seconds.get(i)));
             members.add(launcher.restart(leader));
@@ -66,7 +63,7 @@ final class FailoverRows {
         return seconds;
     }
 
-    private static double gap(ServerLauncher launcher, ServerProcess leader, List<ServerProcess> others) {
+    private double gap(ServerProcess leader, List<ServerProcess> others) {
         AtomicLong acknowledged = new AtomicLong(Long.MAX_VALUE);
         ExecutorService probes = Executors.newCachedThreadPool();
         try {
@@ -77,7 +74,7 @@ final class FailoverRows {
                     throw new IllegalStateException("no put within " + TIMEOUT.toSeconds() + " s without the leader");
                 }
                 for (ServerProcess member : others) {
-                    probes.execute(() -> probe(launcher, member, acknowledged));
+                    probes.execute(() -> probe(member, acknowledged));
                 }
                 Pause.millis(BETWEEN_PROBES_MILLIS);
             }
@@ -87,7 +84,7 @@ final class FailoverRows {
         }
     }
 
-    private static void probe(ServerLauncher launcher, ServerProcess member, AtomicLong acknowledged) {
+    private void probe(ServerProcess member, AtomicLong acknowledged) {
         LoadResult put = launcher.loads(member, 1, KEYS, VALUE_BYTES).put(ONE);
         if (put.errors() == 0 && put.operations() > 0) {
             acknowledged.accumulateAndGet(System.nanoTime(), Math::min);

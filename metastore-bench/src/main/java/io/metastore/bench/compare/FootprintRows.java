@@ -25,46 +25,29 @@ import java.util.stream.IntStream;
 
 /** The memory and disk use of a single member with little data. Each row starts new servers. */
 record FootprintRows(ServerLauncher launcher, CompareOptions options, Report report) {
-    private static final String IDLE = "footprint/idle";
-    private static final String PUTS = "footprint/puts";
-    private static final String AFTER_LOAD = "footprint/after-load";
-    private static final String LISTS = "footprint/lists";
-    private static final String DISK = "footprint/disk";
-
     private static final double MIB = 1 << 20;
     private static final int BUDGET_MIB = 256;
     private static final int LIST_COUNT = 5;
     private static final KeySpace KEYS = new KeySpace("bench/key/", 10_000);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    static final List<RowGroup> GROUPS = List.of(
-            row(IDLE, FootprintRows::idle),
-            row(PUTS, FootprintRows::puts),
-            row(AFTER_LOAD, FootprintRows::afterLoad),
-            row(LISTS, FootprintRows::lists),
-            row(DISK, FootprintRows::disk));
-
     private record Lists(double peakMebibytes, long served) {}
 
-    private static RowGroup row(String id, Consumer<FootprintRows> row) {
-        return RowGroup.of(id, (launcher, options, report) -> row.accept(new FootprintRows(launcher, options, report)));
-    }
-
-    private void idle() {
+    void idle(String id) {
         List<ServerProcess> servers = start();
         Pause.millis(options.scaled(5_000));
-        add(IDLE, "idle RSS, MiB", Goal.atMost(150), servers, FootprintRows::resident);
+        add(id, "idle RSS, MiB", Goal.atMost(150), servers, FootprintRows::resident);
     }
 
-    private void puts() {
+    void puts(String id) {
         int puts = options.scaled(60_000);
-        add(PUTS, "RSS after " + puts + " puts, MiB", Goal.atMost(260), start(), server -> {
+        add(id, "RSS after " + puts + " puts, MiB", Goal.atMost(260), start(), server -> {
             overwrite(launcher.loads(server, KEYS, 256), puts, 100);
             return resident(server);
         });
     }
 
-    private void afterLoad() {
+    void afterLoad(String id) {
         int restMillis = options.scaled(60_000);
         // The first server is idle while the second is under load.
         List<CompletableFuture<Double>> rssAfterIdle = new ArrayList<>();
@@ -79,19 +62,19 @@ record FootprintRows(ServerLauncher launcher, CompareOptions options, Report rep
                     () -> resident(server), CompletableFuture.delayedExecutor(restMillis, TimeUnit.MILLISECONDS)));
         }
         add(
-                AFTER_LOAD,
+                id,
                 "RSS " + restMillis / 1_000 + " s after heavy load, MiB",
                 Goal.atMost(300),
                 rssAfterIdle,
-                FootprintRows::join);
+                RowGroup::join);
     }
 
-    private void lists() {
+    void lists(String id) {
         List<Lists> results = List.of(
                 list(launcher.programs().get(0)),
                 list(launcher.programs().get(1).with("--memory-budget=" + (BUDGET_MIB << 20))));
-        add(LISTS, "peak anonymous memory, MiB", Goal.atMost(BUDGET_MIB), results, Lists::peakMebibytes);
-        add(LISTS, "lists answered", Goal.atLeast(LIST_COUNT), results, Lists::served);
+        add(id, "peak anonymous memory, MiB", Goal.atMost(BUDGET_MIB), results, Lists::peakMebibytes);
+        add(id, "lists answered", Goal.atLeast(LIST_COUNT), results, Lists::served);
     }
 
     private Lists list(ServerProgram program) {
@@ -110,11 +93,11 @@ record FootprintRows(ServerLauncher launcher, CompareOptions options, Report rep
             Pause.millis(10);
             peak = Math.max(peak, ProcessUsage.memory(server.pid()).anonymousMebibytes());
         } while (!served.isDone());
-        return new Lists(peak, join(served));
+        return new Lists(peak, RowGroup.join(served));
     }
 
-    private void disk() {
-        add(DISK, "disk after churn, compaction and defragmentation, MiB", Goal.atMost(200), start(), server -> {
+    void disk(String id) {
+        add(id, "disk after churn, compaction and defragmentation, MiB", Goal.atMost(200), start(), server -> {
             Loads loads = ChurnRows.loads(launcher, server);
             for (int round = 0; round < options.scaled(24); round++) {
                 ChurnRows.churn(loads, round, 80);
@@ -147,13 +130,5 @@ record FootprintRows(ServerLauncher launcher, CompareOptions options, Report rep
 
     private static double resident(ServerProcess server) {
         return ProcessUsage.memory(server.pid()).residentMebibytes();
-    }
-
-    private static <T> T join(CompletableFuture<T> result) {
-        try {
-            return result.join();
-        } catch (CompletionException e) {
-            throw new IllegalStateException(e.getMessage(), e);
-        }
     }
 }

@@ -26,8 +26,7 @@ import java.util.stream.Stream;
  * Measures throughput, memory and restart time with ten million keys, one server at a time. Throughput is compared with
  * that at ten thousand keys.
  */
-final class ScaleRows {
-    static final String ID = "scale-10m";
+record ScaleRows(ServerLauncher launcher, CompareOptions options, Report report) {
     private static final int FEW_KEYS = 10_000;
     private static final int VALUE_BYTES = 100;
     private static final int IN_FLIGHT = 256;
@@ -43,12 +42,10 @@ final class ScaleRows {
     private static final String RESTART_GET = "restart to first linearizable get, s";
     private static final String RESTART_RESIDENT = "resident after the restart, MiB";
 
-    private ScaleRows() {}
-
-    static void run(ServerLauncher launcher, CompareOptions options, Report report) {
+    void run(String id) {
         Samples samples = new Samples();
         for (ServerProgram program : launcher.programs()) {
-            measure(launcher, options, program, (label, value) -> samples.add(program.name(), Map.of(label, value)));
+            measure(program, (label, value) -> samples.add(program.name(), Map.of(label, value)));
         }
         Map<String, Goal> goals = Map.of(
                 PUT_SHARE, Goal.atLeast(0.8),
@@ -56,17 +53,16 @@ final class ScaleRows {
                 RESIDENT, Goal.atMost(1536),
                 RESTART_READY, Goal.atMost(3),
                 RESTART_GET, Goal.atMost(3));
-        report.add(ID, samples, goals);
+        report.add(id, samples, goals);
     }
 
-    private static void measure(
-            ServerLauncher launcher, CompareOptions options, ServerProgram program, BiConsumer<String, Double> found) {
+    private void measure(ServerProgram program, BiConsumer<String, Double> found) {
         ServerProcess small = launcher.startFresh(program);
-        Rates few = rates(launcher, options, small, FEW_KEYS);
+        Rates few = rates(small, FEW_KEYS);
         launcher.stop(small);
 
         ServerProcess large = launcher.startFresh(program);
-        Rates many = rates(launcher, options, large, options.scaleKeys);
+        Rates many = rates(large, options.scaleKeys);
         few.puts.forEach(rate -> found.accept("puts/s at " + FEW_KEYS + " keys", rate));
         many.puts.forEach(rate -> found.accept("puts/s at " + options.scaleKeys + " keys", rate));
         found.accept(PUT_SHARE, share(many.puts, few.puts));
@@ -89,7 +85,7 @@ final class ScaleRows {
 
     private record Rates(List<Double> puts, List<Double> gets, double residentMebibytes) {}
 
-    private static Rates rates(ServerLauncher launcher, CompareOptions options, ServerProcess server, int keys) {
+    private Rates rates(ServerProcess server, int keys) {
         Loads loads = launcher.loads(server, new KeySpace("bench/key/", keys), VALUE_BYTES);
         LoadResult filled = loads.fill(100, 16, Duration.ofHours(2)).orThrow();
         ServerLauncher.progress(String.format(

@@ -7,14 +7,15 @@ import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.measure.Samples;
 import io.metastore.bench.runner.Rounds;
+import io.metastore.bench.runner.StartProbe;
 import io.metastore.bench.scenario.Goal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The throughput of a new cluster's first puts, without any server warm-up. */
-final class ColdStartRows {
+/** The first seconds of a new server, without any warm-up. */
+record StartRows(ServerLauncher launcher, CompareOptions options, Report report) {
     private record Case(String id, int members, int puts, int inFlight, double minRatio) {}
 
     private static final List<Case> CASES = List.of(
@@ -24,25 +25,35 @@ final class ColdStartRows {
     private static final Case CLIENT_WARM_UP = new Case("warm-up", 1, 50_000, 100, 0);
     private static final int VALUE_BYTES = 256;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final String READY = "fresh member to ready line, s";
 
-    static final RowGroup GROUP = new RowGroup(CASES.stream().map(Case::id).toList(), ColdStartRows::run);
+    static final RowGroup FIRST_PUTS = new RowGroup(CASES.stream().map(Case::id).toList(), (launcher, options, chosen, report) -> new StartRows(launcher, options, report).firstPuts(chosen));
 
-    private ColdStartRows() {}
-
-    private static void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
-        var unused = throughput(launcher, options, launcher.programs().get(0), CLIENT_WARM_UP);
-        CASES.stream().filter(row -> chosen.contains(row.id())).forEach(row -> measure(launcher, options, row, report));
+    /** Measures the time to the ready line and to the first acknowledged put. */
+    void startup(String id) {
+        Samples samples = Rounds.ofPrograms(launcher.programs()).measure(options.alternations, (program, sample) -> {
+            StartProbe start = StartProbe.fresh(launcher, program);
+            sample.put(READY, start.readySeconds());
+            sample.put("fresh member to first put, s", start.firstResponseSeconds());
+            launcher.stop(start.server());
+        });
+        report.add(id, samples, Map.of(READY, Goal.atMost(1.5)));
     }
 
-    private static void measure(ServerLauncher launcher, CompareOptions options, Case row, Report report) {
+    private void firstPuts(Set<String> chosen) {
+        var unused = throughput(launcher.programs().get(0), CLIENT_WARM_UP);
+        CASES.stream().filter(row -> chosen.contains(row.id())).forEach(this::measure);
+    }
+
+    private void measure(Case row) {
         String label = "first " + options.scaled(row.puts()) + " puts, per second";
         Samples samples = Rounds.ofPrograms(launcher.programs()).measure(options.starts, (program, sample) -> {
-            sample.put(label, throughput(launcher, options, program, row));
+            sample.put(label, throughput(program, row));
         });
         report.add(row.id(), samples, Map.of("ratio", Goal.atLeast(row.minRatio())), Map.of(label, "ratio"));
     }
 
-    private static double throughput(ServerLauncher launcher, CompareOptions options, ServerProgram program, Case row) {
+    private double throughput(ServerProgram program, Case row) {
         Cluster cluster = launcher.startCluster(program, row.members());
         KeySpace keys = new KeySpace("bench/key/", options.scaled(row.puts()));
         LoadResult puts = launcher.loads(cluster, List.of(launcher.leaderOf(cluster)), keys, VALUE_BYTES)

@@ -11,7 +11,6 @@ import java.util.TreeMap;
 /** The cumulative CPU time of the server and its threads, this process, and the whole machine. */
 public record CpuSample(
         long atNanos, long serverNanos, long clientNanos, long machineNanos, Map<String, Long> serverThreads) {
-    private static final long NANOS_PER_TICK = 10_000_000;
     private static final Path MACHINE_STAT = Path.of("/proc/stat");
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
 
@@ -71,6 +70,6 @@ public record CpuSample(
         for (int i : new int[] {1, 2, 3, 8}) {
             ticks += i < fields.length ? Long.parseLong(fields[i]) : 0;
         }
-        return ticks * NANOS_PER_TICK;
+        return ticks * ProcessUsage.NANOS_PER_TICK;
     }
 }

@@ -19,7 +19,7 @@ public final class ProcessUsage {
     public static final boolean HAS_PROC = Files.isReadable(Path.of("/proc/self/stat"));
 
     /** Linux reports CPU time in hundredths of a second, regardless of its timer frequency. */
-    private static final long NANOS_PER_TICK = 10_000_000;
+    static final long NANOS_PER_TICK = 10_000_000;
 
     /** The current RSS, its anonymous part, and the peak RSS. */
     public record Memory(long residentBytes, long anonymousBytes, long peakBytes) {
@@ -115,24 +115,11 @@ public final class ProcessUsage {
     }
 
     static Memory parseMemory(String status) {
-        long resident = 0;
-        long anonymous = 0;
-        long peak = 0;
-        for (String line : status.lines().toList()) {
-            if (line.startsWith("VmRSS:")) {
-                resident = kilobytes(line);
-            } else if (line.startsWith("RssAnon:")) {
-                anonymous = kilobytes(line);
-            } else if (line.startsWith("VmHWM:")) {
-                peak = kilobytes(line);
-            }
-        }
-        return new Memory(resident, anonymous, peak);
+        return new Memory(bytes(status, "VmRSS:"), bytes(status, "RssAnon:"), bytes(status, "VmHWM:"));
     }
 
-    private static long kilobytes(String line) {
-        String[] words = line.split("\\s+", -1);
-        return Long.parseLong(words[1]) * 1024;
+    private static long bytes(String status, String field) {
+        return status.lines().filter(line -> line.startsWith(field)).mapToLong(line -> 1024 * Long.parseLong(line.split("\\s+", -1)[1])).sum();
     }
 
     static String read(Path path) {

@@ -1,5 +1,8 @@
 package io.metastore.bench.scale;
 
+import io.metastore.bench.load.LeaseLoads;
+import java.util.function.BiConsumer;
+import java.util.ArrayList;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.driver.LoadResult;
@@ -15,94 +18,22 @@ import java.util.stream.Stream;
 /** A dimension that grows, and the measurements at each size, each on a new server. */
 enum Curve {
     /** The number of keys with 100-byte values. Measures random puts and gets, and a first page with its count. */
-    KEYS(10_000, 100_000, 1_000_000, 10_000_000, 100_000_000) {
-        @Override
-        List<Sample> measure(Bench bench, int size) {
-            Loads loads = bench.loads(CONNECTIONS, size, SMALL_VALUE);
-            loads.fill(100, 16, FILL_TIMEOUT).orThrow();
-            return List.of(
-                    point(size, "put", loads.put(bench.plan(IN_FLIGHT)).orThrow()),
-                    point(size, "get", loads.get(bench.plan(IN_FLIGHT)).orThrow()),
-                    point(size, "count", loads.count(500, bench.plan(4)).orThrow()));
-        }
-    },
+    KEYS(10_000, 100_000, 1_000_000, 10_000_000, 100_000_000),
 
     /** The value size in bytes. */
-    VALUES(100, 1_024, 10_240, 102_400, 1_048_576) {
-        @Override
-        List<Sample> measure(Bench bench, int size) {
-            Loads loads = bench.loads(CONNECTIONS, 64, size);
-            loads.fill(1, 4, FILL_TIMEOUT).orThrow();
-            return List.of(
-                    point(size, "put", loads.put(bench.plan(16)).orThrow()),
-                    point(size, "get", loads.get(bench.plan(16)).orThrow()));
-        }
-    },
+    VALUES(100, 1_024, 10_240, 102_400, 1_048_576),
 
     /** The number of connections, each with one call in flight. */
-    CONNECTIONS_OPEN(1, 10, 100, 1_000, 5_000) {
-        @Override
-        List<Sample> measure(Bench bench, int size) {
-            bench.loads(CONNECTIONS, 10_000, VALUE).fill(100, 16, FILL_TIMEOUT).orThrow();
-            Loads loads = bench.loads(size, 10_000, VALUE);
-            return List.of(
-                    point(size, "put", loads.put(bench.plan(size)).orThrow()),
-                    point(size, "get", loads.get(bench.plan(size)).orThrow()));
-        }
-    },
+    CONNECTIONS_OPEN(1, 10, 100, 1_000, 5_000),
 
     /** The number of watchers, each on its own prefix. Measures the cost of an event that matches one of them. */
-    WATCHERS(100, 1_000, 10_000, 100_000) {
-        @Override
-        List<Sample> measure(Bench bench, int size) {
-            Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
-            WatchPlan watch = new WatchPlan(size, size, Math.min(size, 1_000), VALUE);
-            return List.of(point(
-                    size,
-                    "put and event",
-                    loads.watch(watch, bench.plan(IN_FLIGHT)).orThrow()));
-        }
-    },
+    WATCHERS(100, 1_000, 10_000, 100_000),
 
     /** The number of live leases. Measures granting them, further grants and revocations, and keep-alives. */
-    LEASES(10_000, 100_000, 1_000_000) {
-        @Override
-        List<Sample> measure(Bench bench, int size) {
-            Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
-            LoadResult granted =
-                    loads.leases().grant(TTL_SECONDS, size, FILL_TIMEOUT).orThrow();
-            return List.of(
-                    point(size, "grant", granted),
-                    point(
-                            size,
-                            "grant or revoke",
-                            loads.leases()
-                                    .grantAndRevoke(TTL_SECONDS, bench.plan(IN_FLIGHT))
-                                    .orThrow()),
-                    point(
-                            size,
-                            "keep-alive",
-                            loads.leases()
-                                    .keepAlive(TTL_SECONDS, 1_000, bench.plan(IN_FLIGHT))
-                                    .orThrow()));
-        }
-    },
+    LEASES(10_000, 100_000, 1_000_000),
 
     /** The number of uncompacted records of 10,000 keys. Measures the cost of compaction per record. */
-    REVISIONS(10_000, 100_000, 1_000_000) {
-        @Override
-        List<Sample> measure(Bench bench, int size) {
-            int keys = Math.min(size, 10_000);
-            Loads loads = bench.loads(CONNECTIONS, keys, VALUE);
-            loads.fill(100, 16, FILL_TIMEOUT).orThrow();
-            loads.compact(FILL_TIMEOUT).orThrow();
-            for (int written = 0; written < size; written += keys) {
-                loads.fill(100, 16, FILL_TIMEOUT).orThrow();
-            }
-            LoadResult compacted = loads.compact(FILL_TIMEOUT).orThrow();
-            return List.of(point(size, "record erased", compacted.withOperations(size)));
-        }
-    };
+    REVISIONS(10_000, 100_000, 1_000_000);
 
     /** A server and the durations of its measurements. */
     record Bench(ServerLauncher launcher, ServerProcess server, Duration warmup, Duration window) {
@@ -151,7 +82,57 @@ enum Curve {
         return Stream.of(values()).map(Curve::label).toList();
     }
 
-    abstract List<Sample> measure(Bench bench, int size);
+    List<Sample> measure(Bench bench, int size) {
+        List<Sample> points = new ArrayList<>();
+        BiConsumer<String, LoadResult> add = (operation, result) -> points.add(point(size, operation, result.orThrow()));
+        Window usual = bench.plan(IN_FLIGHT);
+        switch (this) {
+            case KEYS -> {
+                Loads loads = fill(bench.loads(CONNECTIONS, size, SMALL_VALUE));
+                putAndGet(loads, usual, add);
+                add.accept("count", loads.count(500, bench.plan(4)));
+            }
+            case VALUES -> {
+                Loads loads = bench.loads(CONNECTIONS, 64, size);
+                loads.fill(1, 4, FILL_TIMEOUT).orThrow();
+                putAndGet(loads, bench.plan(16), add);
+            }
+            case CONNECTIONS_OPEN -> {
+                fill(bench.loads(CONNECTIONS, 10_000, VALUE));
+                putAndGet(bench.loads(size, 10_000, VALUE), bench.plan(size), add);
+            }
+            case WATCHERS -> {
+                WatchPlan watch = new WatchPlan(size, size, Math.min(size, 1_000), VALUE);
+                add.accept("put and event", bench.loads(CONNECTIONS, 1, VALUE).watch(watch, usual));
+            }
+            case LEASES -> {
+                LeaseLoads leases = bench.loads(CONNECTIONS, 1, VALUE).leases();
+                add.accept("grant", leases.grant(TTL_SECONDS, size, FILL_TIMEOUT));
+                add.accept("grant or revoke", leases.grantAndRevoke(TTL_SECONDS, usual));
+                add.accept("keep-alive", leases.keepAlive(TTL_SECONDS, 1_000, usual));
+            }
+            case REVISIONS -> {
+                int keys = Math.min(size, 10_000);
+                Loads loads = fill(bench.loads(CONNECTIONS, keys, VALUE));
+                loads.compact(FILL_TIMEOUT).orThrow();
+                for (int written = 0; written < size; written += keys) {
+                    fill(loads);
+                }
+                add.accept("record erased", loads.compact(FILL_TIMEOUT).withOperations(size));
+            }
+        }
+        return points;
+    }
+
+    private static Loads fill(Loads loads) {
+        loads.fill(100, 16, FILL_TIMEOUT).orThrow();
+        return loads;
+    }
+
+    private static void putAndGet(Loads loads, Window window, BiConsumer<String, LoadResult> add) {
+        add.accept("put", loads.put(window));
+        add.accept("get", loads.get(window));
+    }
 
     Sample point(long size, String operation, LoadResult result) {
         Sample point = new Sample(0);

@@ -1,5 +1,6 @@
 package io.metastore.bench.client.http2;
 
+import java.net.URLDecoder;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -17,15 +18,8 @@ final class ResponseHeaders {
     /** The relevant fields of a block. A missing status is -1. */
     record Block(int httpStatus, int grpcStatus, String message) {}
 
-    private static final class CachedBlock {
-        final byte[] bytes;
-        final Block decodedBlock;
-
-        CachedBlock(byte[] bytes, Block decodedBlock) {
-            this.bytes = bytes;
-            this.decodedBlock = decodedBlock;
-        }
-    }
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record CachedBlock(byte[] bytes, Block decodedBlock) {}
 
     private static final int CACHED_BLOCKS = 4;
     private static final int MAX_CACHED_BYTES = 256;
@@ -132,19 +126,10 @@ final class ResponseHeaders {
         if (encoded == null) {
             return "";
         }
-        byte[] in = encoded.toString().getBytes(StandardCharsets.UTF_8);
-        byte[] out = new byte[in.length];
-        int size = 0;
-        for (int i = 0; i < in.length; i++) {
-            int high = i + 2 < in.length && in[i] == '%' ? Character.digit(in[i + 1], 16) : -1;
-            int low = high >= 0 ? Character.digit(in[i + 2], 16) : -1;
-            if (low >= 0) {
-                out[size++] = (byte) ((high << 4) | low);
-                i += 2;
-            } else {
-                out[size++] = in[i];
-            }
+        try {
+            return URLDecoder.decode(encoded.toString().replace("+", "%2B"), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException malformed) {
+            return encoded.toString(); // gRPC allows this for a message that cannot be decoded
         }
-        return new String(out, 0, size, StandardCharsets.UTF_8);
     }
 }

@@ -44,6 +44,8 @@ class ResponseHeadersTest {
         assertThat(decode(encode(trailers(0, "")))).isEqualTo(new ResponseHeaders.Block(-1, 0, ""));
         assertThat(decode(encode(trailers(11, "etcdserver: mvcc%3A 100%25 %C3%A4"))))
                 .isEqualTo(new ResponseHeaders.Block(-1, 11, "etcdserver: mvcc: 100% \u00e4"));
+        assertThat(decode(encode(trailers(2, "1+1%21"))).message()).isEqualTo("1+1!");
+        assertThat(decode(encode(trailers(2, "100%"))).message()).isEqualTo("100%");
     }
 
     /** Each insertion shifts the HPACK indexes, which must invalidate the cached blocks. */

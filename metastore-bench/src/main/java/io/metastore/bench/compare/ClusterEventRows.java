@@ -1,6 +1,5 @@
 package io.metastore.bench.compare;
 
-import java.util.function.BiConsumer;
 import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.MemberConfig;
 import io.metastore.bench.cluster.ServerLauncher;
@@ -16,6 +15,7 @@ import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BiConsumer;
 
 /** Events in a cluster of three members, and the latency of puts before and during them. */
 record ClusterEventRows(ServerLauncher launcher, CompareOptions options, Report report) {
@@ -37,7 +37,8 @@ record ClusterEventRows(ServerLauncher launcher, CompareOptions options, Report 
 
     /** Expires 100,000 leases within one second. */
     void expiry(String id) {
-        measure("last lease due to all gone, s", (program, seen) -> expireLeases(id, program, seen)).report(report, id, Goal.atMost(5));
+        measure("last lease due to all gone, s", (program, seen) -> expireLeases(id, program, seen))
+                .report(report, id, Goal.atMost(5));
     }
 
     private DisturbedPuts measure(String durationLabel, BiConsumer<ServerProgram, DisturbedPuts> rounds) {
@@ -65,13 +66,14 @@ record ClusterEventRows(ServerLauncher launcher, CompareOptions options, Report 
             Pause.millis(IDLE.toMillis());
             LoadResult before = undisturbed(loads);
             MemberConfig config = launcher.configureNewMember(cluster);
-            long id = loads.driver()
-                    .admin(CALL_TIMEOUT)
-                    .addMember(config.ports().peerUrl());
+            long id =
+                    loads.driver().admin(CALL_TIMEOUT).addMember(config.ports().peerUrl());
             ServerProcess added = launcher.startNewMember(program, config);
             long limit = System.nanoTime() + INSTALL_TIMEOUT.toNanos();
             LoadResult meanwhile = loads.putWhile(
-                    () -> !added.isReady() && added.isAlive() && System.nanoTime() < limit, Duration.ofMillis(20), IN_FLIGHT);
+                    () -> !added.isReady() && added.isAlive() && System.nanoTime() < limit,
+                    Duration.ofMillis(20),
+                    IN_FLIGHT);
             added.awaitReady();
             double seconds = added.untilReady().toNanos() / 1e9;
             seen.add(program.name(), seconds, before, meanwhile);

@@ -66,22 +66,23 @@ public final class CompareCommand extends BenchCommand {
     private List<RowGroup> groups() {
         List<RowGroup> groups = new ArrayList<>();
         Scenarios.all(options.dataScale).forEach(suite -> groups.add(new ScenarioRows(suite).group()));
-        groups.addAll(List.of(RowGroup.of("startup", StartRows::new, StartRows::startup),
-RowGroup.of("memory-1m", MemoryRows::new, MemoryRows::afterLoad),
-RowGroup.of("stream-1g", MemoryRows::new, MemoryRows::duringStream),
-RowGroup.of("scale-10m", ScaleRows::new, ScaleRows::run),
-RowGroup.of("three-failover", FailoverRows::new, FailoverRows::run),
-RowGroup.of("three-leases-due", ClusterEventRows::new, ClusterEventRows::expiry),
-RowGroup.of("three-install-1g", ClusterEventRows::new, ClusterEventRows::install),
-RowGroup.of("footprint/idle", FootprintRows::new, FootprintRows::idle),
-RowGroup.of("footprint/puts", FootprintRows::new, FootprintRows::puts),
-RowGroup.of("footprint/after-load", FootprintRows::new, FootprintRows::afterLoad),
-RowGroup.of("footprint/lists", FootprintRows::new, FootprintRows::lists),
-RowGroup.of("footprint/disk", FootprintRows::new, FootprintRows::disk),
-StartRows.FIRST_PUTS,
-RowGroup.of("disk-churn", ChurnRows::new, ChurnRows::run),
-RowGroup.of("snapshot-1g", MaintenanceRows::new, MaintenanceRows::snapshot),
-RowGroup.of("defrag-5g", MaintenanceRows::new, MaintenanceRows::defragment)));
+        groups.addAll(List.of(
+                RowGroup.of("startup", StartRows::new, StartRows::startup),
+                RowGroup.of("memory-1m", MemoryRows::new, MemoryRows::afterLoad),
+                RowGroup.of("stream-1g", MemoryRows::new, MemoryRows::duringStream),
+                RowGroup.of("scale-10m", ScaleRows::new, ScaleRows::run),
+                RowGroup.of("three-failover", FailoverRows::new, FailoverRows::run),
+                RowGroup.of("three-leases-due", ClusterEventRows::new, ClusterEventRows::expiry),
+                RowGroup.of("three-install-1g", ClusterEventRows::new, ClusterEventRows::install),
+                RowGroup.of("footprint/idle", FootprintRows::new, FootprintRows::idle),
+                RowGroup.of("footprint/puts", FootprintRows::new, FootprintRows::puts),
+                RowGroup.of("footprint/after-load", FootprintRows::new, FootprintRows::afterLoad),
+                RowGroup.of("footprint/lists", FootprintRows::new, FootprintRows::lists),
+                RowGroup.of("footprint/disk", FootprintRows::new, FootprintRows::disk),
+                StartRows.FIRST_PUTS,
+                RowGroup.of("disk-churn", ChurnRows::new, ChurnRows::run),
+                RowGroup.of("snapshot-1g", MaintenanceRows::new, MaintenanceRows::snapshot),
+                RowGroup.of("defrag-5g", MaintenanceRows::new, MaintenanceRows::defragment)));
         return groups;
     }
 

@@ -1,6 +1,5 @@
 package io.metastore.bench.compare;
 
-import java.util.function.BiConsumer;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.cluster.Pairing;
 import io.metastore.bench.cluster.ServerLauncher;
@@ -13,10 +12,9 @@ import io.metastore.bench.scenario.Dataset;
 import io.metastore.bench.scenario.Goal;
 import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 
 /** Long maintenance calls on one member, and the latency of puts before and during them. */
 record MaintenanceRows(ServerLauncher launcher, CompareOptions options, Report report) {
@@ -26,10 +24,14 @@ record MaintenanceRows(ServerLauncher launcher, CompareOptions options, Report r
     private static final String BESIDE = "snapshot beside puts, MB/s";
     private static final String BESIDE_RATIO = "its MB/s against etcd's";
     private static final Map<String, Goal> GOALS = Map.of(
-            DisturbedPuts.P99_RATIO, Goal.atMost(2),
-            FAILED, Goal.atMost(0),
-            ALONE_RATIO, Goal.atLeast(1),
-            BESIDE_RATIO, Goal.atLeast(1));
+            DisturbedPuts.P99_RATIO,
+            Goal.atMost(2),
+            FAILED,
+            Goal.atMost(0),
+            ALONE_RATIO,
+            Goal.atLeast(1),
+            BESIDE_RATIO,
+            Goal.atLeast(1));
 
     private static final int VALUE_BYTES = 1_000;
     private static final int IN_FLIGHT = 32;
@@ -76,7 +78,8 @@ record MaintenanceRows(ServerLauncher launcher, CompareOptions options, Report r
     private void measure(String id, double gigabytes, int rounds, BiConsumer<Loads, Sample> round) {
         Dataset dataset = Dataset.filled("bench/key/", (int) Math.max(1, gigabytes * 1e9 / VALUE_BYTES), VALUE_BYTES);
         Samples samples = new Samples();
-        try (Comparison comparison = new Comparison(launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, dataset)) {
+        try (Comparison comparison =
+                new Comparison(launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, dataset)) {
             comparison.addRounds(samples, rounds, round);
         }
         report.add(id, samples, GOALS, Map.of(ALONE, ALONE_RATIO, BESIDE, BESIDE_RATIO));

@@ -1,11 +1,11 @@
 package io.metastore.bench.compare;
 
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import io.metastore.bench.cluster.ServerLauncher;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 
 /** Rows that are measured together. */
 record RowGroup(List<String> ids, Measurement measurement) {
@@ -21,7 +21,9 @@ record RowGroup(List<String> ids, Measurement measurement) {
 
     /** Returns a single row, which has its own servers. */
     static <T> RowGroup of(String id, Rows<T> rows, BiConsumer<T, String> row) {
-        return new RowGroup(List.of(id), (launcher, options, chosen, report) -> row.accept(rows.create(launcher, options, report), id));
+        return new RowGroup(
+                List.of(id),
+                (launcher, options, chosen, report) -> row.accept(rows.create(launcher, options, report), id));
     }
 
     /** Reports a failure as the IllegalStateException that fails only the current group. */

@@ -27,7 +27,9 @@ record StartRows(ServerLauncher launcher, CompareOptions options, Report report)
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final String READY = "fresh member to ready line, s";
 
-    static final RowGroup FIRST_PUTS = new RowGroup(CASES.stream().map(Case::id).toList(), (launcher, options, chosen, report) -> new StartRows(launcher, options, report).firstPuts(chosen));
+    static final RowGroup FIRST_PUTS = new RowGroup(
+            CASES.stream().map(Case::id).toList(),
+            (launcher, options, chosen, report) -> new StartRows(launcher, options, report).firstPuts(chosen));
 
     /** Measures the time to the ready line and to the first acknowledged put. */
     void startup(String id) {

@@ -119,7 +119,10 @@ public final class ProcessUsage {
     }
 
     private static long bytes(String status, String field) {
-        return status.lines().filter(line -> line.startsWith(field)).mapToLong(line -> 1024 * Long.parseLong(line.split("\\s+", -1)[1])).sum();
+        return status.lines()
+                .filter(line -> line.startsWith(field))
+                .mapToLong(line -> 1024 * Long.parseLong(line.split("\\s+", -1)[1]))
+                .sum();
     }
 
     static String read(Path path) {

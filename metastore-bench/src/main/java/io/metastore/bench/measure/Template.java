@@ -1,9 +1,9 @@
 package io.metastore.bench.measure;
 
-import java.nio.charset.StandardCharsets;
-import java.io.UncheckedIOException;
-import java.io.InputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,8 @@ public final class Template {
     }
 
     /** Renders a resource of the class's package. The function returns a named value, or null if it is missing. */
-    public static String render(Class<?> owner, String resource, BiFunction<String, List<String>, @Nullable Object> values) {
+    public static String render(
+            Class<?> owner, String resource, BiFunction<String, List<String>, @Nullable Object> values) {
         try (InputStream text = owner.getResourceAsStream(resource)) {
             return render(new String(text.readAllBytes(), StandardCharsets.UTF_8), values);
         } catch (IOException e) {

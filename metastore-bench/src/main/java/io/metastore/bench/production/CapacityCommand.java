@@ -2,15 +2,11 @@ package io.metastore.bench.production;
 
 import static io.metastore.bench.measure.Numbers.requireRange;
 
-import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -79,7 +75,8 @@ public final class CapacityCommand extends DriverCommand {
         if (hasEtcdOption()) {
             throw new IllegalArgumentException("capacity measures only MetaStore, so it takes no --etcd");
         }
-        String directory = cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath().toString();
+        String directory =
+                cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath().toString();
         Map<String, String> figures = runOnce(out, metastore(), List.of(metastore()), "--cgroup=" + directory);
         return "0".equals(figures.get("failed-requests")) ? 0 : 1;
     }

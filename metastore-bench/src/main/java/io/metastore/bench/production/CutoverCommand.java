@@ -3,13 +3,10 @@ package io.metastore.bench.production;
 import static io.metastore.bench.measure.Numbers.requireRange;
 
 import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -36,7 +33,14 @@ public final class CutoverCommand extends DriverCommand {
     int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
-        runOnce(out, metastore(), List.of(etcd(), metastore(), apiServer), "--etcd=" + etcd().binary(), "--kube-apiserver=" + apiServer.binary(), "--members=3", "--source-members=3");
+        runOnce(
+                out,
+                metastore(),
+                List.of(etcd(), metastore(), apiServer),
+                "--etcd=" + etcd().binary(),
+                "--kube-apiserver=" + apiServer.binary(),
+                "--members=3",
+                "--source-members=3");
         return 0;
     }
 }

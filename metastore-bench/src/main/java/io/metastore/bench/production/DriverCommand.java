@@ -1,14 +1,13 @@
 package io.metastore.bench.production;
 
-import java.util.stream.Collectors;
-import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Template;
 import static io.metastore.bench.measure.Numbers.requireRange;
 
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.measure.Template;
 import io.metastore.bench.runner.BenchCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -18,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
@@ -108,7 +108,8 @@ abstract class DriverCommand extends BenchCommand {
     }
 
     /** Runs the driver once, prints the command's template, and returns the formatted figures by name. */
-    Map<String, String> runOnce(PrintWriter out, ServerProgram server, List<ServerProgram> described, String... derived) throws IOException {
+    Map<String, String> runOnce(PrintWriter out, ServerProgram server, List<ServerProgram> described, String... derived)
+            throws IOException {
         List<String> notes = prepare(described);
         Map<String, String> figures = new HashMap<>();
         driver().run(driverArguments(server, derived), (figure, value) -> {
@@ -124,10 +125,20 @@ abstract class DriverCommand extends BenchCommand {
         String first = words.get(0);
         return switch (name) {
             case "option" -> spec.findOption(first).getValue();
-            case "tenths" -> Numbers.text(spec.findOption(first).<Integer>getValue() * Double.parseDouble(words.get(1)) / 10);
+            case "tenths" ->
+                Numbers.text(spec.findOption(first).<Integer>getValue() * Double.parseDouble(words.get(1)) / 10);
             case "figure" -> figures.getOrDefault(first, Numbers.NOT_MEASURED);
-            case "measured" -> words.stream().filter(figures::containsKey).findFirst().map(figures::get).orElse(null);
-            case "cells" -> words.stream().skip(1).map(column -> figures.getOrDefault(first + "-" + column, Numbers.NOT_MEASURED)).collect(Collectors.joining(" | "));
+            case "measured" ->
+                words.stream()
+                        .filter(figures::containsKey)
+                        .findFirst()
+                        .map(figures::get)
+                        .orElse(null);
+            case "cells" ->
+                words.stream()
+                        .skip(1)
+                        .map(column -> figures.getOrDefault(first + "-" + column, Numbers.NOT_MEASURED))
+                        .collect(Collectors.joining(" | "));
             default -> throw new IllegalArgumentException("unknown value " + name);
         };
     }

@@ -2,11 +2,9 @@ package io.metastore.bench.production;
 
 import static io.metastore.bench.measure.Numbers.requireRange;
 
-import io.metastore.bench.measure.Markdown;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

@@ -1,6 +1,5 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.measure.Template;
 import static io.metastore.bench.report.Recording.ETCD;
 import static io.metastore.bench.report.Recording.OURS;
 import static java.util.stream.Collectors.joining;
@@ -8,14 +7,11 @@ import static java.util.stream.Collectors.joining;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.Spread;
+import io.metastore.bench.measure.Template;
 import io.metastore.bench.report.Recording.Comparison;
 import io.metastore.bench.scenario.Profile;
 import io.metastore.bench.scenario.ReportScenarios;
 import io.metastore.bench.scenario.WorkloadScenario;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -92,8 +88,7 @@ record MarkdownReport(Recording recording, Profile profile) {
                         Optional.of(recording.comparisons(new Figure(first)).size())
                                 .filter(rows -> rows > 0);
                     case "count" -> differing(first, second).size();
-                    case "largest" ->
-largest(first, second);
+                    case "largest" -> largest(first, second);
                     case "lowest-rate" -> rates().min();
                     case "median-rate" -> rates().median();
                     case "highest-rate" -> rates().max();

@@ -1,18 +1,18 @@
 package io.metastore.bench.scale;
 
-import io.metastore.bench.load.LeaseLoads;
-import java.util.function.BiConsumer;
-import java.util.ArrayList;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
+import io.metastore.bench.load.LeaseLoads;
 import io.metastore.bench.load.Loads;
 import io.metastore.bench.load.WatchPlan;
 import io.metastore.bench.measure.Sample;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /** A dimension that grows, and the measurements at each size, each on a new server. */
@@ -84,7 +84,8 @@ enum Curve {
 
     List<Sample> measure(Bench bench, int size) {
         List<Sample> points = new ArrayList<>();
-        BiConsumer<String, LoadResult> add = (operation, result) -> points.add(point(size, operation, result.orThrow()));
+        BiConsumer<String, LoadResult> add =
+                (operation, result) -> points.add(point(size, operation, result.orThrow()));
         Window usual = bench.plan(IN_FLIGHT);
         switch (this) {
             case KEYS -> {

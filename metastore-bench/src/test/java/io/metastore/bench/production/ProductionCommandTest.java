@@ -145,7 +145,9 @@ class ProductionCommandTest {
                 "--work-dir=" + dir));
 
         assertThat(Files.readString(dir.resolve("driver.calls"))).contains(" --evict=true ");
-        assertThat(run.out()).contains("page cache: the members' files were evicted 4.5").doesNotContain("not limited");
+        assertThat(run.out())
+                .contains("page cache: the members' files were evicted 4.5")
+                .doesNotContain("not limited");
     }
 
     @ParameterizedTest

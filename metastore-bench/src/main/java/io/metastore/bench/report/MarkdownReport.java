@@ -230,6 +230,9 @@ record MarkdownReport(Recording recording, Profile profile) {
         Map<Integer, List<Double>> widths = new TreeMap<>();
         for (String row : recording.rows()) {
             List<Double> ratios = recording.ratios(row, Figure.PER_SECOND);
+            if (row.equals(ReportScenarios.FIXED_RATE) && ratios.size() > 1) {
+                continue; // Its throughput cannot vary.
+            }
             Spread ratio = Spread.of(ratios);
             widths.computeIfAbsent(ratios.size(), rounds -> new ArrayList<>())
                     .add(100 * (ratio.max() - ratio.min()) / ratio.median());

@@ -236,6 +236,8 @@ class ReportCommandTest {
         Recording recording = emptyRecording(Profile.STANDARD, "a");
         recording.command("w2", "workload W2");
         for (int rate : List.of(180, 220)) {
+            recording.samples("w2-rate").add(Recording.OURS, Map.of("rows", List.of(Map.of("per_second", 2000))));
+            recording.samples("w2-rate").add(Recording.ETCD, Map.of("rows", List.of(Map.of("per_second", 2000))));
             recording.samples("w2").add(Recording.OURS, Map.of("rows", List.of(Map.of("per_second", rate))));
             recording.samples("w2").add(Recording.ETCD, Map.of("rows", List.of(Map.of("per_second", 100))));
         }

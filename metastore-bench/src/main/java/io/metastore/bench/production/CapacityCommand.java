@@ -46,10 +46,10 @@ public final class CapacityCommand extends DriverCommand {
     private int compactionSeconds;
 
     @Option(names = "--no-backup", description = "omit the backup and restore, which need the data's size on disk")
-    private boolean noBackup;
+    boolean noBackup;
 
     @Option(names = "--evict", description = "evict the members' files from the page cache five times a second")
-    private boolean evict;
+    boolean evict;
 
     @Option(
             names = "--cgroup",

@@ -1,6 +1,6 @@
 package io.metastore.bench.client.http1;
 
-import io.metastore.bench.client.Caller.Callback;
+import io.metastore.bench.client.Caller;
 import io.metastore.bench.client.Response;
 import io.metastore.bench.client.http2.Endpoint;
 import io.netty.buffer.ByteBuf;
@@ -26,7 +26,7 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
     private final String head;
     private final CompletableFuture<PostConnection> ready = new CompletableFuture<>();
     private @Nullable ChannelHandlerContext context;
-    private @Nullable Callback waiting;
+    private Caller.@Nullable Callback waiting;
     private @Nullable String lost;
     private int status;
     private int bodyBytes;
@@ -43,7 +43,7 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends one request with an ASCII body. */
-    public void post(String body, Callback reply) {
+    public void post(String body, Caller.Callback reply) {
         ChannelHandlerContext ctx = context;
         if (ctx == null || lost != null) {
             reply.onConnectionLost("connection lost: " + lost);
@@ -98,7 +98,7 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void end() {
-        Callback reply = waiting;
+        Caller.Callback reply = waiting;
         waiting = null;
         if (reply == null) {
             return;
@@ -129,7 +129,7 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
             lost = reason;
         }
         ready.completeExceptionally(new IllegalStateException(lost));
-        Callback reply = waiting;
+        Caller.Callback reply = waiting;
         waiting = null;
         if (reply != null) {
             reply.onConnectionLost("connection lost: " + lost);

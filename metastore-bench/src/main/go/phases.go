@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -12,28 +13,37 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-type roundConfig struct {
-	objects, objectBytes int
-	interval             time.Duration // between steady updates, and between steady reads
-	steadySeconds        int
-	divisor              int
-	size                 int // of the cluster
-	changes              int // of the leader, in each phase that measures them
-}
-
 // round runs phases on one cluster. docs/benchmarks.md describes them.
 type round struct {
 	registry
-	roundConfig
-	cluster *cluster
+	cluster       *cluster
+	served        servedLoad
+	interval      time.Duration // between steady updates, and between steady reads
+	steadySeconds int
+	ageSeconds    int // of steady load before the warm phase, including the steady phase
+	divisor       int
+	size          int // of the cluster
+	changes       int // of the leader, in each phase that measures them
 }
 
-func runRound(t *testbed, command, names []string, config roundConfig) error {
-	bytes := int64(config.objects) * int64(config.objectBytes)
+// servedLoad accumulates consecutive phases of the steady load.
+type servedLoad struct {
+	since          usage
+	updates, reads samples
+}
+
+func runRound(t *testbed, o options) error {
+	r := &round{
+		interval: time.Second / time.Duration(o.number("rate")), steadySeconds: o.number("seconds"), ageSeconds: o.number("age"),
+		divisor: o.number("divisor"), size: o.number("members"), changes: o.number("leader-changes"),
+	}
+	r.pods, r.podBytes = r.count(o.number("objects")), o.number("size")
+	command, names := o.server, strings.Split(o.text("phases"), ",")
+	bytes := int64(o.number("objects")) * int64(r.podBytes)
 	if slices.Contains(names, "fill") {
 		command = withQuota(command, bytes)
 	}
-	c, err := newCluster(t, "m", config.size, command)
+	c, err := newCluster(t, "m", r.size, command)
 	if err != nil {
 		return err
 	}
@@ -46,10 +56,10 @@ func runRound(t *testbed, command, names []string, config roundConfig) error {
 		return err
 	}
 	defer client.Close()
-	r := &round{cluster: c, roundConfig: config}
-	r.registry = registry{client: client, pods: r.count(config.objects), podBytes: config.objectBytes}
+	r.cluster, r.client = c, client
 	phases := map[string]func() error{
-		"idle": r.idle, "load": r.load, "steady": r.steady, "list": r.list,
+		"pause": r.pause, "idle": r.idle, "first-calls": r.firstCalls, "load": r.load,
+		"steady": r.steady, "age": r.age, "warm": r.warm, "list": r.list,
 		"connect": r.connect, "peak": r.peak, "restart": r.restart, "failover": r.failover,
 		"scans": r.scans, "lists": r.lists, "writes": r.writes, "reconnect": r.reconnect,
 		"snapshot": r.snapshot, "revoke": r.revoke, "delete": r.deleteRange, "overload": r.overload,
@@ -90,12 +100,33 @@ func (r *round) during(interval time.Duration, action func()) (updates, reads sa
 	return updates, reads
 }
 
+func (r *round) pause() error {
+	time.Sleep(r.seconds(6))
+	return nil
+}
+
 func (r *round) idle() error {
 	time.Sleep(r.seconds(5))
 	before := sampleUsage(r.cluster)
 	time.Sleep(r.seconds(10))
 	sampleUsage(r.cluster).emitSince(before, "idle")
 	return nil
+}
+
+// firstCalls lets eight clients write and read for one second.
+func (r *round) firstCalls() error {
+	start := time.Now()
+	pairs, err := closedLoop(8, func(int) bool { return time.Since(start) < time.Second }, func(n int) error {
+		key := fmt.Sprintf("/first/%d", n%10)
+		if _, err := do(r.client, clientv3.OpPut(key, "v")); err != nil {
+			return err
+		}
+		return errorOf(do(r.client, clientv3.OpGet(key)))
+	})
+	if err == nil {
+		emit("first-calls-per-s", float64(2*pairs)/time.Since(start).Seconds())
+	}
+	return err
 }
 
 func (r *round) load() error {
@@ -105,35 +136,30 @@ func (r *round) load() error {
 	})
 }
 
-func (r *round) steady() error {
-	watchResults := make(chan error, r.size)
-	for _, m := range r.cluster.members {
-		client, err := r.cluster.connect(m)
-		if err != nil {
-			return err
-		}
-		defer client.Close()
-		go func() { watchResults <- watchUntil(client, endMarker) }()
-	}
+func (r *round) steady() error { return r.serve("steady", "", r.steadySeconds) }
 
-	before := sampleUsage(r.cluster)
-	updates, reads := r.during(r.interval, func() { time.Sleep(r.seconds(r.steadySeconds)) })
-	sampleUsage(r.cluster).emitSince(before, "steady")
-	updates.emit("update")
-	reads.emit("read")
+// age continues the steady phase, and its figures include that phase. A JVM compiles its hot code meanwhile.
+func (r *round) age() error { return r.serve("age", "age-", r.ageSeconds-r.steadySeconds) }
 
-	// The marker is written repeatedly, because on a slow machine a watch may not have been created yet.
-	err := retry(20*time.Millisecond, func() error {
-		if len(watchResults) == r.size {
-			return nil
+func (r *round) warm() error {
+	r.served = servedLoad{}
+	return r.serve("warm", "warm-", r.steadySeconds)
+}
+
+// serve runs the steady load with a watch on each member, adds it to r.served, and emits the total.
+func (r *round) serve(phase, latencyPrefix string, seconds int) error {
+	return r.cluster.whileWatching(r.cluster.members, r.client, func() error {
+		if r.served.since.at.IsZero() {
+			r.served.since = sampleUsage(r.cluster)
 		}
-		_, err := do(r.client, clientv3.OpPut(endMarker, ""))
-		return errors.Join(errors.New("a watch did not receive the last write"), err)
+		updates, reads := r.during(r.interval, func() { time.Sleep(r.seconds(seconds)) })
+		sampleUsage(r.cluster).emitSince(r.served.since, phase)
+		r.served.updates.add(updates)
+		r.served.reads.add(reads)
+		r.served.updates.emit(latencyPrefix + "update")
+		r.served.reads.emit(latencyPrefix + "read")
+		return errors.Join(updates.err(), reads.err())
 	})
-	for range len(watchResults) {
-		err = errors.Join(err, <-watchResults)
-	}
-	return errors.Join(updates.err(), reads.err(), err)
 }
 
 func (r *round) list() error {

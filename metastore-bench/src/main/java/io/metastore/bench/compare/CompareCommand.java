@@ -3,6 +3,7 @@ package io.metastore.bench.compare;
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.scenario.Scenarios;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -11,14 +12,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code compare}: measures MetaStore and a baseline alternately and prints Markdown tables. */
 @Command(
@@ -26,40 +23,27 @@ import picocli.CommandLine.Spec;
         description = "Measures MetaStore and etcd, or another MetaStore build, alternately. Prints the ratios"
                 + " as Markdown, worst first.",
         mixinStandardHelpOptions = true)
-public final class CompareCommand implements Callable<Integer> {
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
-
+public final class CompareCommand extends BenchCommand {
     @Mixin
     private final CompareOptions options = new CompareOptions();
 
     @Override
-    public Integer call() throws IOException {
-        PrintWriter out = spec.commandLine().getOut();
-        List<RowGroup> groups;
-        List<ServerProgram> programs;
-        Set<String> chosen;
-        try {
-            options.check();
-            groups = groups();
-            List<String> defaults = options.listRows ? List.of("*") : List.of(Scenarios.APPLICATION, Scenarios.SWEEP);
-            chosen = RowSelection.select(
-                    groups.stream().flatMap(group -> group.ids().stream()).toList(),
-                    options.rows.isEmpty() ? defaults : options.rows);
-            if (options.listRows) {
-                chosen.forEach(out::println);
-                out.flush();
-                return 0;
-            }
-            programs = List.of(
-                    options.baseline == null
-                            ? ServerProgram.of("etcd", options.etcd, List.of(), options.etcdArguments)
-                            : ServerProgram.of("baseline", options.baseline, List.of(), options.etcdArguments),
-                    options.servers.metastore());
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+    protected int run(PrintWriter out) throws IOException {
+        options.check();
+        List<RowGroup> groups = groups();
+        List<String> defaults = options.listRows ? List.of("*") : List.of(Scenarios.APPLICATION, Scenarios.SWEEP);
+        Set<String> chosen = RowSelection.select(
+                groups.stream().flatMap(group -> group.ids().stream()).toList(),
+                options.rows.isEmpty() ? defaults : options.rows);
+        if (options.listRows) {
+            chosen.forEach(out::println);
+            return 0;
         }
+        List<ServerProgram> programs = List.of(
+                options.baseline == null
+                        ? ServerProgram.of("etcd", options.etcd, List.of(), options.etcdArguments)
+                        : ServerProgram.of("baseline", options.baseline, List.of(), options.etcdArguments),
+                options.servers.metastore());
         long startNanos = System.nanoTime();
         try (ServerLauncher launcher = options.launcher(programs)) {
             Map<String, Object> environment = describe(launcher);
@@ -75,7 +59,6 @@ public final class CompareCommand implements Callable<Integer> {
                 }
             }
             out.print(report.toMarkdown());
-            out.flush();
             return report.failed() ? 1 : 0;
         }
     }
@@ -84,19 +67,22 @@ public final class CompareCommand implements Callable<Integer> {
         List<RowGroup> groups = new ArrayList<>();
         Scenarios.all(options.dataScale).forEach(suite -> groups.add(new ScenarioRows(suite).group()));
         groups.addAll(List.of(
-                RowGroup.of(StartupRows.ID, StartupRows::run),
-                RowGroup.of(MemoryRows.ID, MemoryRows::run),
-                RowGroup.of(StreamRows.ID, StreamRows::run),
-                RowGroup.of(ScaleRows.ID, ScaleRows::run),
-                RowGroup.of(FailoverRows.ID, FailoverRows::run),
-                RowGroup.of(LeaseExpiryRows.ID, LeaseExpiryRows::run),
-                RowGroup.of(InstallRows.ID, InstallRows::run)));
-        groups.addAll(FootprintRows.GROUPS);
-        groups.addAll(List.of(
-                ColdStartRows.GROUP,
-                RowGroup.of(ChurnRows.ID, ChurnRows::run),
-                RowGroup.of(SnapshotRows.ID, SnapshotRows::run),
-                RowGroup.of(DefragRows.ID, DefragRows::run)));
+                RowGroup.of("startup", StartRows::new, StartRows::startup),
+                RowGroup.of("memory-1m", MemoryRows::new, MemoryRows::afterLoad),
+                RowGroup.of("stream-1g", MemoryRows::new, MemoryRows::duringStream),
+                RowGroup.of("scale-10m", ScaleRows::new, ScaleRows::run),
+                RowGroup.of("three-failover", FailoverRows::new, FailoverRows::run),
+                RowGroup.of("three-leases-due", ClusterEventRows::new, ClusterEventRows::expiry),
+                RowGroup.of("three-install-1g", ClusterEventRows::new, ClusterEventRows::install),
+                RowGroup.of("footprint/idle", FootprintRows::new, FootprintRows::idle),
+                RowGroup.of("footprint/puts", FootprintRows::new, FootprintRows::puts),
+                RowGroup.of("footprint/after-load", FootprintRows::new, FootprintRows::afterLoad),
+                RowGroup.of("footprint/lists", FootprintRows::new, FootprintRows::lists),
+                RowGroup.of("footprint/disk", FootprintRows::new, FootprintRows::disk),
+                StartRows.FIRST_PUTS,
+                RowGroup.of("disk-churn", ChurnRows::new, ChurnRows::run),
+                RowGroup.of("snapshot-1g", MaintenanceRows::new, MaintenanceRows::snapshot),
+                RowGroup.of("defrag-5g", MaintenanceRows::new, MaintenanceRows::defragment)));
         return groups;
     }
 

@@ -3,6 +3,7 @@ package io.metastore.bench.compare;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.runner.BenchCommand;
 import io.metastore.bench.runner.ServerUnderTest;
 import io.metastore.bench.scenario.WorkloadScenario;
 import io.metastore.bench.workload.WorkloadRun;
@@ -11,14 +12,10 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code smoke}: runs every workload briefly on a new server. It never fails on an absolute latency or throughput,
@@ -29,7 +26,7 @@ import picocli.CommandLine.Spec;
         description = "Starts MetaStore and runs every workload briefly. Fails on any error or lost event, and"
                 + " with --etcd on throughput far below etcd's.",
         mixinStandardHelpOptions = true)
-public final class SmokeCommand implements Callable<Integer> {
+public final class SmokeCommand extends BenchCommand {
     private static final List<String> WORKLOADS = List.of(
             "W1 --workers=50 --ops=40",
             "W1 --workers=10 --ops=40 --client=jetcd --warmup-seconds=0",
@@ -46,10 +43,6 @@ public final class SmokeCommand implements Callable<Integer> {
 
     private static final long QUOTA_BYTES = 2L << 30;
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
-
     @Mixin
     private final ServerOptions servers = new ServerOptions();
 
@@ -60,17 +53,10 @@ public final class SmokeCommand implements Callable<Integer> {
     private @Nullable Path report;
 
     @Override
-    public Integer call() throws IOException {
-        PrintWriter out = spec.commandLine().getOut();
-        ServerProgram program;
-        Optional<ServerProgram> etcdProgram;
-        try {
-            program = servers.metastore();
-            etcdProgram = Optional.ofNullable(etcd)
-                    .map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
-        }
+    protected int run(PrintWriter out) throws IOException {
+        ServerProgram program = servers.metastore();
+        Optional<ServerProgram> etcdProgram =
+                Optional.ofNullable(etcd).map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
         TestReport outcome = new TestReport("load-test");
         try (ServerLauncher launcher = new ServerLauncher(servers.workDir, QUOTA_BYTES, 1, List.of(program))) {
             ServerUnderTest server = ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher);
@@ -91,7 +77,6 @@ public final class SmokeCommand implements Callable<Integer> {
             outcome.write(report);
         }
         out.println(outcome.summary());
-        out.flush();
         return outcome.failed() == 0 ? 0 : 1;
     }
 

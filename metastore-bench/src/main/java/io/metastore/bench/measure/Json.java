@@ -12,7 +12,9 @@ import com.google.gson.reflect.TypeToken;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes results as JSON. */
@@ -54,6 +56,11 @@ public final class Json {
     @SuppressWarnings("unchecked") // keys of JSON objects are strings
     public static Map<String, Object> asMap(@Nullable Object value) {
         return value instanceof Map<?, ?> ? (Map<String, Object>) value : new LinkedHashMap<>();
+    }
+
+    /** Returns the objects of a JSON array, and none for any other value. */
+    public static Stream<Map<String, Object>> asMaps(@Nullable Object value) {
+        return value instanceof List<?> list ? list.stream().map(Json::asMap) : Stream.empty();
     }
 
     private static JsonElement rounded(double value) {

@@ -1,13 +1,12 @@
 package io.metastore.bench.production;
 
-import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Numbers;
+import static io.metastore.bench.measure.Numbers.requireRange;
+
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -47,10 +46,10 @@ public final class CapacityCommand extends DriverCommand {
     private int compactionSeconds;
 
     @Option(names = "--no-backup", description = "omit the backup and restore, which need the data's size on disk")
-    private boolean noBackup;
+    boolean noBackup;
 
     @Option(names = "--evict", description = "evict the members' files from the page cache five times a second")
-    private boolean evict;
+    boolean evict;
 
     @Option(
             names = "--cgroup",
@@ -65,7 +64,7 @@ public final class CapacityCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 1, 1_000_000);
         requireRange("--nodes", nodes, 1, 100_000);
         requireRange("--seconds", seconds, 1, 86_400);
@@ -76,69 +75,9 @@ public final class CapacityCommand extends DriverCommand {
         if (hasEtcdOption()) {
             throw new IllegalArgumentException("capacity measures only MetaStore, so it takes no --etcd");
         }
-        ServerProgram server = metastore();
-        List<String> notes = prepare(List.of(server));
-        Map<String, String> figures = runOnce(
-                server,
-                "-scenario=capacity",
-                "-megabytes=" + megabytes,
-                "-members=" + members,
-                "-nodes=" + nodes,
-                "-seconds=" + seconds,
-                "-compaction=" + compactionSeconds + "s",
-                "-backup=" + !noBackup,
-                "-evict=" + evict,
-                "-cgroup=" + (cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath()));
-        String failed = figures.getOrDefault("failed-requests", Numbers.NOT_MEASURED);
-        notes.add("members: " + members + "; nodes: " + nodes + "; data: " + figures.get("fill-mb")
-                + " MB; failed requests: " + failed);
-        notes.add("page cache: " + pageCache(figures));
-        print(Markdown.list(notes) + "\n" + steps(figures) + "\n" + footprints(figures));
-        return failed.equals("0") ? 0 : 1;
-    }
-
-    private static String pageCache(Map<String, String> figures) {
-        if (figures.containsKey("cgroup-mib")) {
-            return "within a cgroup limit of " + figures.get("cgroup-mib") + " MiB for all members";
-        }
-        return figures.containsKey("evictions-per-second")
-                ? "the members' files were evicted " + figures.get("evictions-per-second") + " times a second"
-                : "not limited";
-    }
-
-    private static String steps(Map<String, String> figures) {
-        List<String> columns = List.of("ms", "heartbeat-p99-ms", "update-p99-ms", "read-p99-ms", "errors");
-        return Markdown.table(
-                List.of(
-                        "Step",
-                        "Time, ms",
-                        "Heartbeat p99, ms",
-                        "Pod update p99, ms",
-                        "Read p99, ms",
-                        "Failed requests"),
-                Stream.of(
-                                "fill",
-                                "first-compaction",
-                                "steady",
-                                "compaction",
-                                "reboot",
-                                "replace",
-                                "hash",
-                                "backup",
-                                "status",
-                                "restore",
-                                "restored-start")
-                        .filter(step -> figures.containsKey(step + "-ms") || figures.containsKey(step + "-errors"))
-                        .map(step -> row(step, step, columns, figures))
-                        .toList());
-    }
-
-    private static String footprints(Map<String, String> figures) {
-        return Markdown.table(
-                List.of("Per member after", "Disk, MiB", "Anonymous memory, MiB", "RSS, MiB"),
-                Stream.of("fill", "steady", "restored")
-                        .filter(step -> figures.containsKey(step + "-disk-mib"))
-                        .map(step -> row(step, step, List.of("disk-mib", "anonymous-mib", "rss-mib"), figures))
-                        .toList());
+        String directory =
+                cgroup.isEmpty() ? "" : Path.of(cgroup).toAbsolutePath().toString();
+        Map<String, String> figures = runOnce(out, metastore(), List.of(metastore()), "--cgroup=" + directory);
+        return "0".equals(figures.get("failed-requests")) ? 0 : 1;
     }
 }

@@ -1,12 +1,12 @@
 package io.metastore.bench.production;
 
+import static io.metastore.bench.measure.Numbers.requireRange;
+
 import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -18,18 +18,6 @@ import picocli.CommandLine.Option;
                 + " TCP proxy. Verifies writes, watches and a lock, and reports the write pause. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class CutoverCommand extends DriverCommand {
-    private record Row(String figure, String label) {}
-
-    private static final List<Row> ROWS = List.of(
-            new Row("pause-ms", "Write pause, ms"),
-            new Row("fenced-ms", "From the fence until the standby is writable, ms"),
-            new Row("promote-ms", "The whole promote command, ms"),
-            new Row("pause-before-ms", "Longest pause before the promotion, ms"),
-            new Row("writes-per-s", "Writes per second before the promotion"),
-            new Row("seed-ms", "Start, seed and verification of the standby, ms"),
-            new Row("acknowledged-writes", "Acknowledged writes, all verified"),
-            new Row("failed-writes", "Failed writes"));
-
     @Option(names = "--kube-apiserver", description = "kube-apiserver executable (default: from PATH)")
     private @Nullable Path kubeApiServer;
 
@@ -42,20 +30,17 @@ public final class CutoverCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
-        List<String> notes = prepare(List.of(etcd(), metastore(), apiServer));
-        Map<String, String> figures = runOnce(
+        runOnce(
+                out,
                 metastore(),
-                "-scenario=cutover",
-                "-etcd=" + etcd().binary(),
-                "-kube-apiserver=" + apiServer.binary(),
-                "-megabytes=" + megabytes);
-        List<List<String>> rows = ROWS.stream()
-                .map(row -> List.of(row.label(), figures.getOrDefault(row.figure(), Numbers.NOT_MEASURED)))
-                .toList();
-        print(Markdown.list(notes) + "\n" + Markdown.table(List.of("Cutover", megabytes + " MB"), rows));
+                List.of(etcd(), metastore(), apiServer),
+                "--etcd=" + etcd().binary(),
+                "--kube-apiserver=" + apiServer.binary(),
+                "--members=3",
+                "--source-members=3");
         return 0;
     }
 }

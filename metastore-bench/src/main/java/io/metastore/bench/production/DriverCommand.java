@@ -1,9 +1,14 @@
 package io.metastore.bench.production;
 
+import static io.metastore.bench.measure.Numbers.requireRange;
+
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.ServerOptions;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.measure.Template;
+import io.metastore.bench.runner.BenchCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -12,20 +17,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** The options and error handling that the commands of the {@link GoDriver} share. */
-abstract class DriverCommand implements Callable<Integer> {
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
-
+abstract class DriverCommand extends BenchCommand {
     @Option(names = "--etcd", description = "etcd executable (default: from PATH)")
     private @Nullable Path etcd;
 
@@ -38,32 +37,20 @@ abstract class DriverCommand implements Callable<Integer> {
     @Option(names = "--driver", description = "a prebuilt Go driver, for a machine without Go")
     private @Nullable Path prebuiltDriver;
 
-    /**
-     * Returns the exit code.
-     *
-     * @throws IllegalArgumentException if an option is invalid
-     */
-    abstract int measure() throws IOException;
+    /** Returns the exit code. */
+    abstract int measure(PrintWriter out) throws IOException;
 
     /** Returns the number of consecutive ports that the driver opens. */
     abstract int portCount();
 
     @Override
-    public final Integer call() {
+    protected final int run(PrintWriter out) {
         try {
             requireRange("--port", port, 1, 65_536 - portCount());
-            return measure();
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+            return measure(out);
         } catch (IOException e) {
             log("FAILED: " + e);
             return 1;
-        }
-    }
-
-    static void requireRange(String option, int value, int min, int max) {
-        if (value < min || value > max) {
-            throw new IllegalArgumentException(option + " must be " + min + " to " + max + ", not " + value);
         }
     }
 
@@ -101,35 +88,59 @@ abstract class DriverCommand implements Callable<Integer> {
         return notes;
     }
 
-    List<String> driverArguments(ServerProgram server, String... flags) {
-        List<String> arguments = new ArrayList<>(List.of("-dir=" + servers.workDir.toAbsolutePath(), "-port=" + port));
-        arguments.addAll(List.of(flags));
-        arguments.add(server.binary().toString());
+    /**
+     * Passes every number and switch of this command under its option's name, so that the driver declares none.
+     *
+     * @param derived further options, such as resolved paths
+     */
+    List<String> driverArguments(ServerProgram server, String... derived) {
+        List<String> arguments =
+                new ArrayList<>(List.of(spec.name(), "--work-dir=" + servers.workDir.toAbsolutePath()));
+        arguments.addAll(List.of(derived));
+        for (OptionSpec option : spec.options()) {
+            if (option.type().isPrimitive()) {
+                arguments.add(option.longestName() + "=" + option.<Object>getValue());
+            }
+        }
+        arguments.addAll(List.of("--", server.binary().toString()));
         arguments.addAll(server.extraArguments());
         return arguments;
     }
 
-    /** Runs the driver once, and returns its formatted figures by name. */
-    Map<String, String> runOnce(ServerProgram server, String... flags) throws IOException {
+    /** Runs the driver once, prints the command's template, and returns the formatted figures by name. */
+    Map<String, String> runOnce(PrintWriter out, ServerProgram server, List<ServerProgram> described, String... derived)
+            throws IOException {
+        List<String> notes = prepare(described);
         Map<String, String> figures = new HashMap<>();
-        driver().run(driverArguments(server, flags), (figure, value) -> {
+        driver().run(driverArguments(server, derived), (figure, value) -> {
             log(figure + " " + value);
             figures.put(figure, value == Math.rint(value) ? Numbers.format("%,.0f", value) : Numbers.text(value));
         });
+        out.print(Markdown.list(notes));
+        out.print(Template.render(getClass(), spec.name() + ".template", (name, words) -> value(name, words, figures)));
         return figures;
     }
 
-    /** Returns a table row with the figures {@code PREFIX-NAME}. */
-    static List<String> row(String label, String prefix, List<String> names, Map<String, String> figures) {
-        List<String> cells = new ArrayList<>(List.of(label));
-        names.forEach(name -> cells.add(figures.getOrDefault(prefix + "-" + name, Numbers.NOT_MEASURED)));
-        return cells;
-    }
-
-    void print(String report) {
-        PrintWriter out = spec.commandLine().getOut();
-        out.print(report);
-        out.flush();
+    private @Nullable Object value(String name, List<String> words, Map<String, String> figures) {
+        String first = words.get(0);
+        return switch (name) {
+            case "option" -> spec.findOption(first).getValue();
+            case "tenths" ->
+                Numbers.text(spec.findOption(first).<Integer>getValue() * Double.parseDouble(words.get(1)) / 10);
+            case "figure" -> figures.getOrDefault(first, Numbers.NOT_MEASURED);
+            case "measured" ->
+                words.stream()
+                        .filter(figures::containsKey)
+                        .findFirst()
+                        .map(figures::get)
+                        .orElse(null);
+            case "cells" ->
+                words.stream()
+                        .skip(1)
+                        .map(column -> figures.getOrDefault(first + "-" + column, Numbers.NOT_MEASURED))
+                        .collect(Collectors.joining(" | "));
+            default -> throw new IllegalArgumentException("unknown value " + name);
+        };
     }
 
     void log(String line) {

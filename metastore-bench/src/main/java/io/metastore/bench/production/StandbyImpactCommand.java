@@ -1,9 +1,10 @@
 package io.metastore.bench.production;
 
-import io.metastore.bench.measure.Markdown;
+import static io.metastore.bench.measure.Numbers.requireRange;
+
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.List;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -13,11 +14,6 @@ import picocli.CommandLine.Option;
         description = "Reports etcd's write latency while a standby seeds, verifies and resumes. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class StandbyImpactCommand extends DriverCommand {
-    private static final List<String> PHASES = List.of("idle", "snapshot", "seed", "verify", "resume", "reverify");
-    private static final List<String> FIGURES = List.of("ms", "put-p50-ms", "put-p99-ms", "put-max-ms");
-    private static final List<String> COLUMNS =
-            List.of("Phase", "Duration, ms", "Put p50, ms", "Put p99, ms", "Put max, ms");
-
     @Option(names = "--megabytes", defaultValue = "500", description = "initial data in etcd (${DEFAULT-VALUE})")
     private int megabytes;
 
@@ -45,30 +41,14 @@ public final class StandbyImpactCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         requireRange("--backlog", backlog, 1, 1_000_000);
         requireRange("--rate", rate, 1, 100_000);
         requireRange("--seconds", seconds, 1, 600);
         requireRange("--members", members, 1, 7);
         requireRange("--source-members", sourceMembers, 1, 7);
-        List<String> notes = prepare(List.of(etcd(), metastore()));
-        notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
-        notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB, with a backlog of " + backlog);
-        Map<String, String> figures = runOnce(
-                metastore(),
-                "-scenario=impact",
-                "-etcd=" + etcd().binary(),
-                "-source-members=" + sourceMembers,
-                "-members=" + members,
-                "-megabytes=" + megabytes,
-                "-backlog=" + backlog,
-                "-rate=" + rate,
-                "-duration=" + seconds + "s");
-        List<List<String>> rows = PHASES.stream()
-                .map(phase -> row(phase, phase, FIGURES, figures))
-                .toList();
-        print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
+        runOnce(out, metastore(), List.of(etcd(), metastore()), "--etcd=" + etcd().binary());
         return 0;
     }
 }

@@ -1,12 +1,11 @@
 package io.metastore.bench.production;
 
+import static io.metastore.bench.measure.Numbers.requireRange;
+
 import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.io.PrintWriter;
 import java.util.List;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -17,12 +16,6 @@ import picocli.CommandLine.Option;
                 + " Needs Go.",
         mixinStandardHelpOptions = true)
 public final class StandbyLagCommand extends DriverCommand {
-    private static final int WINDOWS = 10;
-    private static final List<String> FIGURES =
-            List.of("writes-per-s", "lag-p50-ms", "lag-p99-ms", "lag-max-ms", "anon-mib");
-    private static final List<String> COLUMNS =
-            List.of("Until second", "Writes/s", "Lag p50, ms", "Lag p99, ms", "Lag max, ms", "Anonymous memory, MiB");
-
     @Option(names = "--rate", defaultValue = "1000", description = "writes per second (${DEFAULT-VALUE})")
     private int rate;
 
@@ -50,7 +43,7 @@ public final class StandbyLagCommand extends DriverCommand {
     }
 
     @Override
-    int measure() throws IOException {
+    int measure(PrintWriter out) throws IOException {
         requireRange("--rate", rate, 1, 100_000);
         requireRange("--seconds", seconds, 1, 3600);
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
@@ -58,26 +51,7 @@ public final class StandbyLagCommand extends DriverCommand {
         requireRange("--source-members", sourceMembers, 1, 7);
         requireRange("--memory-mib", memoryMib, 256, 1 << 20);
         ServerProgram standby = metastore().with("--memory-budget=" + ((long) memoryMib << 20));
-        List<String> notes = prepare(List.of(etcd(), standby));
-        notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
-        notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB");
-        Map<String, String> figures = runOnce(
-                standby,
-                "-scenario=standby",
-                "-etcd=" + etcd().binary(),
-                "-source-members=" + sourceMembers,
-                "-members=" + members,
-                "-megabytes=" + megabytes,
-                "-rate=" + rate,
-                "-duration=" + seconds + "s");
-        notes.add("put p99 on etcd, ms: " + figures.get("put-p99-ms"));
-        notes.add("CPU per standby member, millicores: " + figures.get("standby-millicores"));
-        List<List<String>> rows = new ArrayList<>();
-        for (int window = 1; window <= WINDOWS; window++) {
-            rows.add(row(Numbers.text((double) seconds * window / WINDOWS), "window-" + window, FIGURES, figures));
-        }
-        rows.add(row("Whole run", "all", FIGURES, figures));
-        print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
+        runOnce(out, standby, List.of(etcd(), standby), "--etcd=" + etcd().binary());
         return 0;
     }
 }

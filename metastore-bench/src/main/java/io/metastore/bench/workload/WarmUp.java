@@ -5,7 +5,6 @@ import io.metastore.bench.driver.Call;
 import io.metastore.bench.driver.Plan;
 import io.metastore.bench.driver.Script;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -28,7 +27,7 @@ final class WarmUp {
                     .then(Call.of(Request.createIfAbsent(key, value)))
                     .then(Call.of(Request.prefix(key).withLimit(1)))
                     .then(Call.of(Request.delete(key)));
-            var unused = session.run("warm-up", new Plan(WORKERS, 0, time, 0), Collections.nCopies(WORKERS, script));
+            var unused = session.run("warm-up", new Plan(WORKERS, 0, time, 0), worker -> script);
         }
     }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,9 +65,31 @@ class ProductionCommandTest {
         run("", "--rounds=1", "--phases=failover,list", "--metastore-arg=--storage-engine=memory");
 
         List<String> calls = Files.readAllLines(dir.resolve("driver.calls"));
-        assertThat(calls).hasSize(2).allMatch(call -> call.contains(" -phases=load,list,failover -divisor=1 "));
+        assertThat(calls).hasSize(2).allMatch(call -> call.contains(" --phases=load,list,failover --divisor=1 "));
         assertThat(calls.get(0)).endsWith("/etcd");
         assertThat(calls.get(1)).endsWith("/metastore --storage-engine=memory");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"40, 120", "300, 300"})
+    void warmFiguresFollowAtLeastTwoMinutesOfTheSteadyLoad(int seconds, int age) throws IOException {
+        CommandRun run = run(
+                "for f in first-calls-per-s update-p50-ms age-millicores warm-update-p50-ms; do echo $f $n; done",
+                "--rounds=1",
+                "--phases=warm,first-calls,pause",
+                "--seconds=" + seconds);
+
+        assertThat(Files.readAllLines(dir.resolve("driver.calls")))
+                .hasSize(2)
+                .allMatch(call -> call.contains(" --phases=pause,first-calls,load,steady,age,warm "))
+                .allMatch(call -> call.contains(" --age=" + age + " "));
+        assertThat(run.out())
+                .containsSubsequence(
+                        "warm-up: the first " + age + " s of the steady load",
+                        "| Update p50, ms | 1.00 | 2.00 | 2.00 |",
+                        "| Calls in the first second of load (higher is better) | 1.00 | 2.00 | 2.00 |",
+                        "| CPU per member during the warm-up, millicores | 1.00 | 2.00 | 2.00 |",
+                        "| Update p50, warm, ms | 1.00 | 2.00 | 2.00 |");
     }
 
     @Test
@@ -83,8 +106,8 @@ class ProductionCommandTest {
 
         assertThat(Files.readAllLines(dir.resolve("driver.calls")))
                 .hasSize(3)
-                .allMatch(call -> call.contains("-phases=load,snapshot,scans,"))
-                .allMatch(call -> call.contains(" -objects=7 -size=8 -updates=9 -seconds=10 "));
+                .allMatch(call -> call.contains(" --phases=load,snapshot,scans,"))
+                .allMatch(call -> call.contains(" --objects=7 --size=8 --rate=9 --seconds=10 "));
         assertThat(run.out()).contains("| scans: read p99, ms | 1.00 | 2.00 | 2.00 | 3.00 | 0.67 |");
     }
 
@@ -94,7 +117,7 @@ class ProductionCommandTest {
 
         assertThat(Files.readAllLines(dir.resolve("driver.calls")))
                 .hasSize(2)
-                .allMatch(call -> call.contains(" -phases=fill,steady,reboot,churn "));
+                .allMatch(call -> call.contains(" --phases=fill,steady,reboot,churn "));
         assertThat(run.out()).contains("| fill: bytes written per byte of data | 1.00 | 2.00 | 2.00 |");
     }
 
@@ -121,8 +144,64 @@ class ProductionCommandTest {
                 "--metastore=" + script("metastore", ""),
                 "--work-dir=" + dir));
 
-        assertThat(Files.readString(dir.resolve("driver.calls"))).contains(" -evict=true ");
-        assertThat(run.out()).contains("page cache: the members' files were evicted 4.5");
+        assertThat(Files.readString(dir.resolve("driver.calls"))).contains(" --evict=true ");
+        assertThat(run.out())
+                .contains("page cache: the members' files were evicted 4.5")
+                .doesNotContain("not limited");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "cutover, pause-ms, '| Write pause, ms | 1,500 |', | Failed writes | not measured |",
+        "standby, window-3-writes-per-s, '| 36.0 | 1,500 | not measured |', 1 of etcd",
+        "standby-impact, seed-ms, '| seed | 1,500 | not measured |', with a backlog of 150000"
+    })
+    void migrationCommandsPrintTheirTables(String command, String figure, String row, String other) throws IOException {
+        CommandRun run = runCommand(command, "echo " + figure + " 1500");
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.out()).contains(row, other);
+    }
+
+    private CommandRun runCommand(String command, String driver) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(
+                command,
+                "--driver=" + script("driver", driver),
+                "--metastore=" + script("metastore", ""),
+                "--work-dir=" + dir));
+        if (!command.equals("capacity")) {
+            arguments.add("--etcd=" + script("etcd", ""));
+        }
+        if (command.equals("cutover")) {
+            arguments.add("--kube-apiserver=" + script("kube-apiserver", ""));
+        }
+        return CommandRun.of(arguments);
+    }
+
+    /** The driver has no defaults, and panics if it reads an option that its command did not pass. */
+    @ParameterizedTest
+    @CsvSource({
+        "production, main phases",
+        "capacity, main capacity",
+        "cutover, main pair cutover",
+        "standby, main pair lag",
+        "standby-impact, main pair impact"
+    })
+    void passesEveryOptionThatTheDriverReads(String command, String sources) throws IOException {
+        CommandRun run = runCommand(command, "echo \"$@\" >\"$0.calls\"; echo failed-requests 0");
+
+        assertThat(run.exitCode()).isZero();
+        for (String source : sources.split(" ", -1)) {
+            String[] options = Pattern.compile("\\bo\\.\\w+\\(\"([a-z-]+)\"\\)")
+                    .matcher(Files.readString(Path.of("src/main/go", source + ".go")))
+                    .results()
+                    .map(option -> " --" + option.group(1) + "=")
+                    .toArray(String[]::new);
+            assertThat(options).isNotEmpty();
+            assertThat(Files.readString(dir.resolve("driver.calls")))
+                    .startsWith(command + " ")
+                    .contains(options);
+        }
     }
 
     @Test
@@ -136,8 +215,8 @@ class ProductionCommandTest {
 
         assertThat(Files.readAllLines(dir.resolve("driver.calls")))
                 .hasSize(2)
-                .allMatch(call -> call.contains(" -phases=leader-kill,leader-freeze,leader-stop,move-leader "))
-                .allMatch(call -> call.contains(" -members=5 -leader-changes=30 "));
+                .allMatch(call -> call.contains(" --phases=leader-kill,leader-freeze,leader-stop,move-leader "))
+                .allMatch(call -> call.contains(" --members=5 --leader-changes=30 "));
         assertThat(run.out())
                 .contains("| leader-kill: slowest call of the median change, ms | 1.00 | 2.00 | 2.00 |")
                 .contains("| leader-stop, clients of all members: failed calls | 0 | 0 | - |");
@@ -150,7 +229,7 @@ class ProductionCommandTest {
         "--members=2, --members must be 3 to 9",
         "--leader-changes=0, --leader-changes must be 1 to",
         "--port=65535, 1 to 65530",
-        "--phases=warm, not [warm]",
+        "--phases=cold, not [cold]",
         "--no-etcd, cannot be combined"
     })
     void rejectsInvalidOptions(String option, String message) throws IOException {

@@ -2,15 +2,12 @@ package io.metastore.bench.client.own;
 
 import io.metastore.bench.client.Caller;
 import io.metastore.bench.client.Request;
-import io.metastore.bench.client.Response;
 import io.metastore.bench.client.WatchListener;
 import io.metastore.bench.client.WatchSpec;
 import io.metastore.bench.client.http1.PostConnection;
 import io.metastore.bench.client.http2.Access;
-import io.metastore.bench.client.http2.ByteSink;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -37,33 +34,13 @@ public final class GatewayClient extends EventLoopClient {
     }
 
     private static Caller caller(PostConnection connection) {
-        return (request, check, callback) -> connection.post(encode((Request.Put) request), new PostConnection.Reply() {
-            @Override
-            public void onBody(int bytes) {
-                Response response = new Response();
-                response.messages = 1;
-                response.bytes = bytes;
-                callback.onResponse(response, System.nanoTime());
-            }
-
-            @Override
-            public void onFailure(String text) {
-                if (connection.lost() == null) {
-                    callback.onError("GATEWAY", text);
-                } else {
-                    callback.onConnectionLost(text);
-                }
-            }
-        });
+        return (request, check, callback) -> connection.post(encode((Request.Put) request), callback);
     }
 
-    private static ByteSink encode(Request.Put put) {
+    private static String encode(Request.Put put) {
         Base64.Encoder base64 = Base64.getEncoder();
-        String json = "{\"key\":\"" + base64.encodeToString(put.key()) + "\",\"value\":\""
-                + base64.encodeToString(put.value()) + "\"}";
-        ByteSink body = new ByteSink(json.length());
-        body.put(json.getBytes(StandardCharsets.US_ASCII));
-        return body;
+        return "{\"key\":\"" + base64.encodeToString(put.key()) + "\",\"value\":\"" + base64.encodeToString(put.value())
+                + "\"}";
     }
 
     @Override

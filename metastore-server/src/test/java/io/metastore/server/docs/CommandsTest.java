@@ -3,7 +3,6 @@ package io.metastore.server.docs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -58,24 +57,22 @@ class CommandsTest {
         }
     }
 
-    /**
-     * {@code .ci/try-operations} finds shell blocks by heading. It needs root, so a normal build would otherwise miss a
-     * renamed heading.
-     */
+    /** {@code .ci/runbook} finds code blocks by heading. It needs root, so a normal build would miss a renamed heading. */
     @Test
-    void shellBlocksUsedByTheTryOperationsScriptExist() {
-        String manual = Repository.read(Repository.files("docs/operations", ".md").stream());
-        List<String> sections = List.of(manual.split("(?m)^#+ "));
-        String script = Repository.read(Repository.ROOT.resolve(".ci/try-operations"));
+    void blocksUsedByTheRunbookScriptExist() {
+        String script = Repository.read(Repository.ROOT.resolve(".ci/runbook"))
+                .replaceAll("(?m)^ *#.*", "")
+                .replace("follow ", "manual_block runbook ");
+        Pattern reference = Pattern.compile("(?:manual_block|follow_page) ([a-z-]+) (['\"]?)(\\w.*?)\\2(?: (\\d))?[ )\n]");
 
-        assertThat(Pattern.compile("(?:block|as_written) '([^']+)' (\\d)")
-                        .matcher(script)
-                        .results())
-                .isNotEmpty()
-                .allSatisfy(use -> assertThat(sections)
-                        .as(use.group())
-                        .filteredOn(section -> section.startsWith(use.group(1) + "\n"))
-                        .singleElement()
-                        .matches(section -> section.split("```sh", -1).length > Integer.parseInt(use.group(2))));
+        assertThat(reference.matcher(script).results()).hasSizeGreaterThan(30).allSatisfy(use -> {
+            String page = Repository.read(Repository.ROOT.resolve("docs/operations/" + use.group(1) + ".md"));
+            int block = use.group(4) == null ? 1 : Integer.parseInt(use.group(4));
+            assertThat(page.split("(?m)^##+ |\\A# "))
+                    .as(use.group())
+                    .filteredOn(section -> section.startsWith(use.group(3) + "\n"))
+                    .singleElement()
+                    .matches(section -> section.split("```", -1).length > 2 * block);
+        });
     }
 }

@@ -754,9 +754,17 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <!-- A commit that passes "verify" must be releasable, and "verify" does not run Javadoc. -->
-              <doclint>none</doclint>
-              <excludePackageNames>com.alipay.*:*.internal:*.internal.*</excludePackageNames>
+              <!-- Each module's sourceFileIncludes select its part of the supported API. See docs/embedding.md. -->
+              <doclint>all,-missing</doclint>
+              <failOnWarnings>true</failOnWarnings>
+              <!-- The selected files refer to the module's other types. -->
+              <additionalDependencies>
+                <additionalDependency>
+                  <groupId>${project.groupId}</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${project.version}</version>
+                </additionalDependency>
+              </additionalDependencies>
               <!-- The jars have module names but no descriptors, so Javadoc must use the class path. -->
               <legacyMode>true</legacyMode>
               <quiet>true</quiet>

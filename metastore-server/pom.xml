@@ -765,5 +765,25 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <sourceFileIncludes>
+                <include>io/metastore/server/MetaStoreServer.java</include>
+                <include>io/metastore/server/config/ConfigException.java</include>
+                <include>io/metastore/server/config/Flag.java</include>
+                <include>io/metastore/server/config/ServerConfig.java</include>
+                <include>io/metastore/server/data/StartException.java</include>
+              </sourceFileIncludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

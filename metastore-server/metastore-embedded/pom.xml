@@ -299,4 +299,27 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <sourceFileIncludes>
+                <include>io/metastore/embedded/*.java</include>
+                <include>io/metastore/embedded/client/*.java</include>
+                <include>io/metastore/embedded/metrics/*.java</include>
+                <include>io/metastore/embedded/recipes/*.java</include>
+                <include>io/metastore/embedded/testing/*.java</include>
+              </sourceFileIncludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

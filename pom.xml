@@ -658,6 +658,95 @@
       </build>
     </profile>
     <profile>
+      <!-- Long runs with a new seed. The server's POM adds the fault tests and DifferentialIT. See docs/testing.md. -->
+      <id>nightly</id>
+      <properties>
+        <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
+        <seed>${maven.build.timestamp}</seed>
+        <test.quiet>false</test.quiet>
+        <test.seconds>3600</test.seconds>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <systemPropertyVariables>
+                  <metastore.simulator.firstSeed>${seed}</metastore.simulator.firstSeed>
+                  <liveness.firstSeed>${seed}</liveness.firstSeed>
+                </systemPropertyVariables>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>simulators</id>
+                  <goals>
+                    <goal>test</goal>
+                  </goals>
+                  <configuration>
+                    <test>SimulatorTest,BootstrapSimulationTest,LivenessTest</test>
+                    <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+                    <reportNameSuffix>simulators</reportNameSuffix>
+                    <systemPropertyVariables>
+                      <metastore.simulator.seeds>1000</metastore.simulator.seeds>
+                      <bootstrap.sequences>100000</bootstrap.sequences>
+                      <liveness.seeds>30</liveness.seeds>
+                    </systemPropertyVariables>
+                  </configuration>
+                </execution>
+                <execution>
+                  <id>slow</id>
+                  <goals>
+                    <goal>test</goal>
+                  </goals>
+                  <configuration>
+                    <groups>slow</groups>
+                    <excludedGroups>nothing</excludedGroups>
+                    <excludes>
+                      <exclude>**/*$*</exclude>
+                    </excludes>
+                    <reportNameSuffix>slow</reportNameSuffix>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-failsafe-plugin</artifactId>
+              <configuration>
+                <systemPropertyVariables>
+                  <seed>${seed}</seed>
+                </systemPropertyVariables>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>slow</id>
+                  <goals>
+                    <goal>integration-test</goal>
+                    <goal>verify</goal>
+                  </goals>
+                  <configuration>
+                    <groups>slow</groups>
+                    <excludedGroups>nothing</excludedGroups>
+                    <includes>
+                      <include>**/*IT.java</include>
+                    </includes>
+                    <reportNameSuffix>slow</reportNameSuffix>
+                    <!-- One class at a time, and members with the optimizing compiler: "etcdctl check perf" needs both. -->
+                    <properties combine.self="override"/>
+                    <systemPropertyVariables combine.self="override">
+                      <seed>${seed}</seed>
+                    </systemPropertyVariables>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
       <!-- For test goals after a complete build. The compile phase then only lets the modules find each other's classes. -->
       <id>prebuilt</id>
       <properties>

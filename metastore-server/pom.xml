@@ -580,9 +580,6 @@
     <!-- The fault tests at full length, in the place of the other integration tests. See docs/testing.md. -->
     <profile>
       <id>nightly</id>
-      <properties>
-        <test.quiet>false</test.quiet>
-      </properties>
       <build>
         <plugins>
           <plugin>
@@ -635,6 +632,19 @@
                 <configuration>
                   <test>${test.nightly}</test>
                   <reportNameSuffix>long</reportNameSuffix>
+                </configuration>
+              </execution>
+              <execution>
+                <id>differential</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>DifferentialIT</test>
+                  <reportNameSuffix>differential</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <differential.requests>50000</differential.requests>
+                  </systemPropertyVariables>
                 </configuration>
               </execution>
               <execution>

@@ -31,6 +31,34 @@ jobs:
       - run: .ci/run
       - name: Run the runbook, which .ci/run skips without root
         run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/runbook
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: reports-linux
+          path: '**/target/*-reports/'
+
+  # The packages ship JDK 25.
+  linux-jdk25:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      - run: |
+          echo "JAVA_HOME=$JAVA_HOME_25_X64" >>"$GITHUB_ENV"
+          echo "$JAVA_HOME_25_X64/bin" >>"$GITHUB_PATH"
+      - run: ./mvnw -B verify
+      - run: .ci/install-etcd target/etcd
+      - run: ./mvnw -B verify -Pintegration -Dseed=7 -Ddifferential.requests=6000
+        env:
+          METASTORE_ETCD_BIN: ${{ github.workspace }}/target/etcd
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: reports-linux-jdk25
+          path: '**/target/*-reports/'
 
   macos:
     runs-on: macos-15
@@ -45,12 +73,23 @@ jobs:
           java-version: 17
           cache: maven
       - run: ./mvnw -B verify
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: reports-macos
+          path: '**/target/*-reports/'
 
+  # One job for each execution of the nightly profile. docs/testing.md has their durations.
   nightly:
     if: github.event_name == 'schedule' || inputs.nightly-seed
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        execution: [three, mistakes, failpoints, conditions, five, mutants, long, one, upgrade, differential, simulators, slow]
     env:
+      EXECUTION: ${{ matrix.execution }}
       SEED: ${{ inputs.nightly-seed }}
     steps:
       - uses: actions/checkout@v4
@@ -60,24 +99,23 @@ jobs:
       - uses: ./.github/actions/tools
       - run: sudo apt-get update && sudo apt-get install -y xfsprogs
       - run: .ci/install-etcd target/etcd
-      - name: Run the fault tests as root, which disk faults need
+      - name: Run the tests as root, which disk faults need
         run: |
           seed=${SEED:-$SRANDOM}
-          echo "Nightly seed: $seed" | tee -a "$GITHUB_STEP_SUMMARY"
-          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "METASTORE_ETCD_BIN=$PWD/target/etcd" METASTORE_REQUIRE_BINARIES=1 \
-            ./mvnw -B verify -Pnightly -pl metastore-server -am "-Dseed=$seed"
+          echo "To repeat this job: .ci/nightly $EXECUTION $seed" | tee -a "$GITHUB_STEP_SUMMARY"
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/nightly "$EXECUTION" "$seed"
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: nightly-reports
+          name: reports-nightly-${{ matrix.execution }}
           path: |
+            **/target/*-reports/
             metastore-server/target/faults-*.md
-            metastore-server/target/failsafe-reports/
 
   nightly-applications:
     if: github.event_name == 'schedule' || inputs.nightly-seed
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
@@ -87,6 +125,13 @@ jobs:
       - run: ./mvnw -B -DskipTests package
       - run: .ci/applications
       - run: .ci/cutover
+      - run: sudo apt-get update && sudo apt-get install -y nftables
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/runbook procedures
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: reports-nightly-applications
+          path: '**/target/*-reports/'
 
   # Runs for every change, so that a tag does not find the release broken.
   release:

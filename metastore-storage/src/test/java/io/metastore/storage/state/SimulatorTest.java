@@ -23,13 +23,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Three replicas apply the same log with different batching, crashes and replay, snapshot installs, settings, and with
  * or without physical compaction. At each index their state, responses and events must match the naive model's.
+ *
+ * <p>Run other seeds with {@code -Dmetastore.simulator.firstSeed=S}, and more with {@code -Dmetastore.simulator.seeds=N}.
  */
 class SimulatorTest {
+    private static final long FIRST_SEED = Long.getLong("metastore.simulator.firstSeed", 1);
     private static final int REPLICAS = 3;
     /** Disables the cache, stores values only in the history, and compacts three records at a time. */
     private static final MvccConfig MINIMAL_MEMORY = new MvccConfig(
@@ -39,7 +41,17 @@ class SimulatorTest {
     private Path directory;
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, Long.getLong("metastore.simulator.seeds", 100));
+        System.out.println("seeds from " + FIRST_SEED);
+        return LongStream.range(FIRST_SEED, FIRST_SEED + Long.getLong("metastore.simulator.seeds", 100));
+    }
+
+    static LongStream rocksDbSeeds() {
+        return LongStream.range(FIRST_SEED + 1000, FIRST_SEED + 1003);
+    }
+
+    static LongStream longLogSeeds() {
+        System.out.println("seeds from " + FIRST_SEED);
+        return LongStream.of(FIRST_SEED + 2000);
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -50,14 +62,14 @@ class SimulatorTest {
     }
 
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1001, 1002, 1003})
+    @MethodSource("rocksDbSeeds")
     @Timeout(60)
     void replicasAgreeOnRocksDb(long seed) throws IOException {
         new Simulation(seed, 200, this::rocks).run();
     }
 
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {2001})
+    @MethodSource("longLogSeeds")
     @Tag("slow")
     @Timeout(600)
     void replicasAgreeOverALongLog(long seed) throws IOException {

@@ -63,7 +63,8 @@ class CommandsTest {
         String script = Repository.read(Repository.ROOT.resolve(".ci/runbook"))
                 .replaceAll("(?m)^ *#.*", "")
                 .replace("follow ", "manual_block runbook ");
-        Pattern reference = Pattern.compile("(?:manual_block|follow_page) ([a-z-]+) (['\"]?)(\\w.*?)\\2(?: (\\d))?[ )\n]");
+        Pattern reference =
+                Pattern.compile("(?:manual_block|follow_page) ([a-z-]+) (['\"]?)(\\w.*?)\\2(?: (\\d))?[ )\n]");
 
         assertThat(reference.matcher(script).results()).hasSizeGreaterThan(30).allSatisfy(use -> {
             String page = Repository.read(Repository.ROOT.resolve("docs/operations/" + use.group(1) + ".md"));

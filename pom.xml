@@ -115,7 +115,9 @@
     <!-- The coverage profile puts its agent here. -->
     <argLine/>
     <test.itHeap>1g</test.itHeap>
-    <!-- True skips the AOT/CDS training run of the distribution, which takes about 20 s. -->
+    <!-- Tests need only the classes in the start-up cache. The packages get a training run of full length. -->
+    <training.rounds>20</training.rounds>
+    <!-- True skips the AOT/CDS training run of the distribution. -->
     <training.skip>false</training.skip>
     <xchart.version>4.0.3</xchart.version>
   </properties>
@@ -658,6 +660,95 @@
       </build>
     </profile>
     <profile>
+      <!-- Long runs with a new seed. The server's POM adds the fault tests and DifferentialIT. See docs/testing.md. -->
+      <id>nightly</id>
+      <properties>
+        <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
+        <seed>${maven.build.timestamp}</seed>
+        <test.quiet>false</test.quiet>
+        <test.seconds>3600</test.seconds>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <systemPropertyVariables>
+                  <metastore.simulator.firstSeed>${seed}</metastore.simulator.firstSeed>
+                  <liveness.firstSeed>${seed}</liveness.firstSeed>
+                </systemPropertyVariables>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>simulators</id>
+                  <goals>
+                    <goal>test</goal>
+                  </goals>
+                  <configuration>
+                    <test>SimulatorTest,BootstrapSimulationTest,LivenessTest</test>
+                    <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+                    <reportNameSuffix>simulators</reportNameSuffix>
+                    <systemPropertyVariables>
+                      <metastore.simulator.seeds>1000</metastore.simulator.seeds>
+                      <bootstrap.sequences>100000</bootstrap.sequences>
+                      <liveness.seeds>30</liveness.seeds>
+                    </systemPropertyVariables>
+                  </configuration>
+                </execution>
+                <execution>
+                  <id>slow</id>
+                  <goals>
+                    <goal>test</goal>
+                  </goals>
+                  <configuration>
+                    <groups>slow</groups>
+                    <excludedGroups>nothing</excludedGroups>
+                    <excludes>
+                      <exclude>**/*$*</exclude>
+                    </excludes>
+                    <reportNameSuffix>slow</reportNameSuffix>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-failsafe-plugin</artifactId>
+              <configuration>
+                <systemPropertyVariables>
+                  <seed>${seed}</seed>
+                </systemPropertyVariables>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>slow</id>
+                  <goals>
+                    <goal>integration-test</goal>
+                    <goal>verify</goal>
+                  </goals>
+                  <configuration>
+                    <groups>slow</groups>
+                    <excludedGroups>nothing</excludedGroups>
+                    <includes>
+                      <include>**/*IT.java</include>
+                    </includes>
+                    <reportNameSuffix>slow</reportNameSuffix>
+                    <!-- One class at a time, and members with the optimizing compiler: "etcdctl check perf" needs both. -->
+                    <properties combine.self="override"/>
+                    <systemPropertyVariables combine.self="override">
+                      <seed>${seed}</seed>
+                    </systemPropertyVariables>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
       <!-- For test goals after a complete build. The compile phase then only lets the modules find each other's classes. -->
       <id>prebuilt</id>
       <properties>
@@ -754,9 +845,17 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <!-- A commit that passes "verify" must be releasable, and "verify" does not run Javadoc. -->
-              <doclint>none</doclint>
-              <excludePackageNames>com.alipay.*:*.internal:*.internal.*</excludePackageNames>
+              <!-- Each module's sourceFileIncludes select its part of the supported API. See docs/embedding.md. -->
+              <doclint>all,-missing</doclint>
+              <failOnWarnings>true</failOnWarnings>
+              <!-- The selected files refer to the module's other types. -->
+              <additionalDependencies>
+                <additionalDependency>
+                  <groupId>${project.groupId}</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${project.version}</version>
+                </additionalDependency>
+              </additionalDependencies>
               <!-- The jars have module names but no descriptors, so Javadoc must use the class path. -->
               <legacyMode>true</legacyMode>
               <quiet>true</quiet>

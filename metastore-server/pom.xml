@@ -501,6 +501,7 @@
               <target>
                 <exec executable="${dist.directory}/bin/metastore" timeout="900000" output="${project.build.directory}/training.log">
                   <arg value="train"/>
+                  <env key="METASTORE_JAVA_OPTS" value="-Dmetastore.training.rounds=${training.rounds}"/>
                 </exec>
               </target>
             </configuration>
@@ -580,9 +581,6 @@
     <!-- The fault tests at full length, in the place of the other integration tests. See docs/testing.md. -->
     <profile>
       <id>nightly</id>
-      <properties>
-        <test.quiet>false</test.quiet>
-      </properties>
       <build>
         <plugins>
           <plugin>
@@ -635,6 +633,19 @@
                 <configuration>
                   <test>${test.nightly}</test>
                   <reportNameSuffix>long</reportNameSuffix>
+                </configuration>
+              </execution>
+              <execution>
+                <id>differential</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>DifferentialIT</test>
+                  <reportNameSuffix>differential</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <differential.requests>50000</differential.requests>
+                  </systemPropertyVariables>
                 </configuration>
               </execution>
               <execution>
@@ -761,6 +772,26 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <sourceFileIncludes>
+                <include>io/metastore/server/MetaStoreServer.java</include>
+                <include>io/metastore/server/config/ConfigException.java</include>
+                <include>io/metastore/server/config/Flag.java</include>
+                <include>io/metastore/server/config/ServerConfig.java</include>
+                <include>io/metastore/server/data/StartException.java</include>
+              </sourceFileIncludes>
+            </configuration>
           </plugin>
         </plugins>
       </build>

@@ -5,6 +5,7 @@ import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.internal.StateExcerpt;
+import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
 import io.metastore.storage.mvcc.internal.cache.ValueLoader;
 import io.metastore.storage.mvcc.internal.compaction.Hashes;
 import io.metastore.storage.mvcc.internal.count.BlockCopy;
@@ -20,6 +21,7 @@ import io.metastore.storage.mvcc.internal.txn.VersionSource;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
@@ -62,6 +64,16 @@ public final class MvccStore implements AutoCloseable {
 
     public OperationCounts operations() {
         return operations;
+    }
+
+    /** The hits of each read cache since the store was opened, by the cache's name. */
+    public Map<String, Long> cacheHits() {
+        return state.keys().lookups().totals(true);
+    }
+
+    /** The misses of each read cache, with the same keys as {@link #cacheHits}. */
+    public Map<String, Long> cacheMisses() {
+        return state.keys().lookups().totals(false);
     }
 
     /** Loads a key's metadata into the cache, so that a write to it does not wait for the disk. Any thread. */
@@ -224,6 +236,7 @@ public final class MvccStore implements AutoCloseable {
             boolean searchable = fromRevision > 0 && fromRevision <= txn.revision() && txn.dependOn(fromRevision - 1);
             return searchable ? new RangeChanges(txn).read(range, fromRevision, sharers, found) : fromRevision;
         });
+        state.keys().lookups().count(Cache.RANGE_CHANGES, next != fromRevision);
         found.forEach(visitor);
         return next;
     }

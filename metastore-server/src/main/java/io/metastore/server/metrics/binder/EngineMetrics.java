@@ -5,6 +5,7 @@ import io.metastore.storage.engine.EngineStatistic;
 import io.metastore.storage.engine.KvEngine;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.DoubleSupplier;
 
 /** Exports RocksDB's statistics, which are read once per scrape. The last values remain while a snapshot is installed. */
 public final class EngineMetrics {
@@ -24,6 +25,11 @@ public final class EngineMetrics {
             } else {
                 metrics.gauge(name, description.help(), () -> latest.getOrDefault(statistic, 0.0));
             }
+        }
+        if (latest.containsKey(EngineStatistic.BLOCK_CACHE_HITS)) {
+            DoubleSupplier hits = () -> latest.getOrDefault(EngineStatistic.BLOCK_CACHE_HITS, 0.0);
+            DoubleSupplier misses = () -> latest.getOrDefault(EngineStatistic.BLOCK_CACHE_MISSES, 0.0);
+            new StoreMetrics(metrics).cache("block", hits, misses);
         }
     }
 

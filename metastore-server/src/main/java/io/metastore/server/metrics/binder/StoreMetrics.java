@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.DoubleSupplier;
 
 /** Key, lease, watch and maintenance metrics (etcd: storage/mvcc, storage/backend, lease: metrics.go). */
 final class StoreMetrics {
@@ -26,6 +27,7 @@ final class StoreMetrics {
 
     void bind(StateMachine state, WatchHub hub) {
         keys(state.store());
+        caches(state.store());
         sizes(state);
         state.leases().addListener(leases());
         state.store().compactor().observe(compactions());
@@ -49,6 +51,29 @@ final class StoreMetrics {
                 "etcd_debugging_mvcc_compact_revision",
                 "The revision of the last compaction in store.",
                 store::compactedRevision);
+    }
+
+    private void caches(MvccStore store) {
+        for (String name : store.cacheHits().keySet()) {
+            DoubleSupplier hits = () -> store.cacheHits().getOrDefault(name, 0L);
+            DoubleSupplier misses = () -> store.cacheMisses().getOrDefault(name, 0L);
+            cache(name, hits, misses);
+        }
+    }
+
+    void cache(String name, DoubleSupplier hits, DoubleSupplier misses) {
+        metrics.counter(
+                "metastore_read_cache_hits_total",
+                "Lookups that a read cache served. The block cache needs --metrics=extensive.",
+                hits,
+                "cache",
+                name);
+        metrics.counter(
+                "metastore_read_cache_misses_total",
+                "Lookups that a read cache passed on to a slower path.",
+                misses,
+                "cache",
+                name);
     }
 
     private void sizes(StateMachine state) {

@@ -1,6 +1,7 @@
 package io.metastore.storage.mvcc.internal.cache;
 
 import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
 import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
@@ -26,6 +27,7 @@ final class CacheShard {
     private static final int MISSED = 1 << 11;
 
     private final ReentrantLock lock = new ReentrantLock();
+    private final CacheLookups lookups;
     private final KeyedBytes records;
     private final @Nullable SpillFile file;
     private final @Nullable SpillRegion region;
@@ -37,7 +39,8 @@ final class CacheShard {
      * @param maxBytes the limit for records in memory
      * @param share this shard's region of the spill file, if there is one
      */
-    CacheShard(long maxBytes, @Nullable SpillFile file, @Nullable SpillRegion share) {
+    CacheShard(long maxBytes, @Nullable SpillFile file, @Nullable SpillRegion share, CacheLookups lookups) {
+        this.lookups = lookups;
         this.records = new KeyedBytes(maxBytes, share == null ? KeyedBytes.EvictionListener.NONE : share);
         this.file = file;
         this.region = share;
@@ -58,8 +61,9 @@ final class CacheShard {
             if (position != KeyedBytes.NONE) {
                 records.touch(position);
                 if (!hasValue(position)) {
-                    return null;
+                    return missedMemory(null, mayWait);
                 }
+                lookups.count(Cache.RECORD, true);
                 byte[] payload = records.payload(position);
                 return CurrentRecord.decodeWhole(key, payload, 0, payload.length);
             }
@@ -69,19 +73,19 @@ final class CacheShard {
             lock.unlock();
         }
         if (spilled == SpillRegion.NONE || region == null || (!mayWait && file != null && file.isSlow())) {
-            return null;
+            return missedMemory(null, mayWait);
         }
         byte[] record = region.read(spilled, bytes, hash);
         if (record == null) {
-            return null;
+            return missedMemory(null, mayWait);
         }
         int start = KeyedBytes.payloadAt(record, 0);
         if (CurrentRecord.isNumbersOnly(record, start)) {
-            return null;
+            return missedMemory(null, mayWait);
         }
         int end = start + KeyedBytes.payloadLengthAt(record, 0);
         promote(bytes, hash, record, start, end, stamp);
-        return CurrentRecord.decodeWhole(key, record, start, end);
+        return missedMemory(CurrentRecord.decodeWhole(key, record, start, end), mayWait);
     }
 
     /**
@@ -95,6 +99,7 @@ final class CacheShard {
         try {
             int position = records.find(bytes, hash);
             if (position != KeyedBytes.NONE) {
+                lookups.count(Cache.RECORD, true);
                 byte[] payload = records.payload(position);
                 return CurrentRecord.decodeNumbers(key, payload, 0, payload.length, history);
             }
@@ -104,13 +109,25 @@ final class CacheShard {
         }
         byte[] record = spilled == SpillRegion.NONE || region == null ? null : region.read(spilled, bytes, hash);
         if (record == null) {
-            return null;
+            return missedMemory(null, true);
         }
         int start = KeyedBytes.payloadAt(record, 0);
         int end = start + KeyedBytes.payloadLengthAt(record, 0);
-        return CurrentRecord.isNumbersOnly(record, start)
+        KeyVersion version = CurrentRecord.isNumbersOnly(record, start)
                 ? CurrentRecord.decodeNumbers(key, record, start, end, history)
                 : CurrentRecord.decodeWhole(key, record, start, end);
+        return missedMemory(version, true);
+    }
+
+    /** Counts a lookup that memory could not serve, and returns its result from the spill file. */
+    private @Nullable KeyVersion missedMemory(@Nullable KeyVersion spilled, boolean mayWait) {
+        if (spilled != null || mayWait) {
+            lookups.count(Cache.RECORD, false);
+            if (region != null) {
+                lookups.count(Cache.SPILL_FILE, spilled != null);
+            }
+        }
+        return spilled;
     }
 
     int stamp(int hash) {

@@ -6,6 +6,7 @@ import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
 import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
@@ -51,6 +52,11 @@ public final class CurrentKeys {
         this.inline = inline;
     }
 
+    /** The counters of all the store's caches. They survive a snapshot restore, as this object does. */
+    public CacheLookups lookups() {
+        return cache.lookups();
+    }
+
     /**
      * Writer only. The version must be in history once the batch is written.
      */
@@ -73,7 +79,9 @@ public final class CurrentKeys {
         if (stored == null) {
             return null;
         }
-        if (CurrentRecord.isNumbersOnly(stored, 0)) {
+        boolean isWhole = !CurrentRecord.isNumbersOnly(stored, 0);
+        lookups().count(Cache.INLINE_VALUES, isWhole);
+        if (!isWhole) {
             stored = history.stored(CurrentRecord.decodeNumbers(key, stored, 0, stored.length, history));
         }
         cache.offer(key, stored, stamp);

@@ -21,6 +21,7 @@ public final class RecordCache implements AutoCloseable {
     private final History history;
     private final @Nullable SpillFile file;
     private final CacheShard[] parts;
+    private final CacheLookups lookups = new CacheLookups();
     // Confined to the apply thread.
     private final byte[] scratch = new byte[CurrentRecord.MAX_NUMBERS_BYTES];
 
@@ -43,7 +44,7 @@ public final class RecordCache implements AutoCloseable {
             SpillRegion region = file == null || share < SpillRegion.MIN_BYTES
                     ? null
                     : new SpillRegion(file, i * share, share, Math.max(MIN_SPILL_INDEX_BYTES, maxBytes) / parts.length);
-            parts[i] = new CacheShard(maxBytes / parts.length, file, region);
+            parts[i] = new CacheShard(maxBytes / parts.length, file, region, lookups);
         }
     }
 
@@ -126,6 +127,10 @@ public final class RecordCache implements AutoCloseable {
         for (CacheShard part : parts) {
             part.clear();
         }
+    }
+
+    CacheLookups lookups() {
+        return lookups;
     }
 
     /** Records in memory. */

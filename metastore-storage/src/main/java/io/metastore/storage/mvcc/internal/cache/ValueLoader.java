@@ -3,6 +3,7 @@ package io.metastore.storage.mvcc.internal.cache;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.Revision;
+import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
 import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.HistoryGoneException;
@@ -53,7 +54,7 @@ public final class ValueLoader {
             if (version.isFull()) {
                 continue;
             }
-            byte[] cached = records.get(version.record().revision());
+            byte[] cached = cached(version.record().revision(), mayWait);
             if (cached != null) {
                 versions.set(i, version.withRecord(cached));
                 continue;
@@ -76,7 +77,7 @@ public final class ValueLoader {
 
     /** One version of {@code key}, or null if it is erased. A miss is not added to the cache. */
     public @Nullable KeyVersion peek(Key key, Revision revision) {
-        byte[] cached = records.get(revision);
+        byte[] cached = cached(revision, true);
         return cached == null
                 ? history.read(key, revision.main(), revision.sub())
                 : CurrentRecord.decodeWhole(key, cached, 0, cached.length);
@@ -84,7 +85,7 @@ public final class ValueLoader {
 
     /** One stored record, which must exist. */
     public byte[] read(Revision revision) {
-        byte[] cached = records.get(revision);
+        byte[] cached = cached(revision, true);
         return cached != null
                 ? cached
                 : offer(revision, history.readAll(List.of(revision), true).get(0));
@@ -92,6 +93,14 @@ public final class ValueLoader {
 
     public long bytes() {
         return records.bytes();
+    }
+
+    private byte @Nullable [] cached(Revision revision, boolean mayWait) {
+        byte[] cached = records.get(revision);
+        if (cached != null || mayWait) {
+            keys.lookups().count(Cache.VALUE_LOADER, cached != null);
+        }
+        return cached;
     }
 
     private void load(List<KeyVersion> versions, List<Integer> missing) {

@@ -7,6 +7,7 @@ import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
 import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
 import io.metastore.storage.mvcc.internal.count.CountBlocks.Block;
 import io.metastore.storage.mvcc.internal.record.History;
@@ -121,6 +122,7 @@ public final class KeyCounts {
         }
         List<KeyRange> toScan = new ArrayList<>();
         long count = 0;
+        boolean hit = false;
         long stamp = readLock(mayWait);
         try {
             Key end = range.end();
@@ -130,7 +132,9 @@ public final class KeyCounts {
                 toScan.add(range);
             } else {
                 toScan.add(new KeyRange(range.start(), from));
-                count = countBlocks(new KeyRange(from, to), revision, toScan);
+                KeyRange aligned = new KeyRange(from, to);
+                count = countBlocks(aligned, revision, toScan);
+                hit = !toScan.contains(aligned);
                 if (to != null) {
                     toScan.add(new KeyRange(to, end));
                 }
@@ -141,6 +145,7 @@ public final class KeyCounts {
         for (KeyRange part : toScan) {
             count += part.isEmpty() ? 0 : scan.applyAsLong(part);
         }
+        keys.lookups().count(Cache.KEY_COUNTS, hit);
         return count;
     }
 

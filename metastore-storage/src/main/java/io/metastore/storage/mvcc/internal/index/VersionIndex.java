@@ -2,6 +2,8 @@ package io.metastore.storage.mvcc.internal.index;
 
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.Revision;
+import io.metastore.storage.mvcc.internal.cache.CacheLookups;
+import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
 import io.metastore.storage.mvcc.internal.cache.ClockCache;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
@@ -27,10 +29,12 @@ public final class VersionIndex {
 
     private final History history;
     private final ClockCache<Key, VersionList> lists;
+    private final CacheLookups lookups;
 
-    public VersionIndex(History history, long maxBytes) {
+    public VersionIndex(History history, long maxBytes, CacheLookups lookups) {
         this.history = history;
         this.lists = new ClockCache<>(maxBytes);
+        this.lookups = lookups;
     }
 
     /** The live version at {@code revision} of the key of {@code newest}, possibly without its value; null if none. */
@@ -45,7 +49,9 @@ public final class VersionIndex {
         Key key = newest.key();
         VersionList known = known(key);
         int position = known.lowerBound(next.supersededMain(), next.supersededSub());
-        if (known.isAt(position, next.supersededMain(), next.supersededSub())) {
+        boolean hit = known.isAt(position, next.supersededMain(), next.supersededSub());
+        lookups.count(Cache.VERSION_INDEX, hit);
+        if (hit) {
             return known.version(position, key, history);
         }
         KeyVersion found = history.read(key, next.supersededMain(), next.supersededSub());
@@ -82,7 +88,9 @@ public final class VersionIndex {
         if (position < known.size()) {
             change = known.header(position);
         }
-        return change.supersededMain() <= revision ? change : search(newest.key(), revision, change);
+        boolean hit = change.supersededMain() <= revision;
+        lookups.count(Cache.VERSION_INDEX, hit);
+        return hit ? change : search(newest.key(), revision, change);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.metastore.storage.mvcc.internal.txn;
 
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
 import io.metastore.storage.mvcc.internal.count.KeyCounts;
 import io.metastore.storage.mvcc.internal.index.IndexPage;
 import io.metastore.storage.mvcc.internal.index.KeyIndex;
@@ -95,10 +96,11 @@ public final class IndexCursor {
             }
             page = index.find(range, reverse, revision, mayWait);
         }
+        if (page == null && !mayWait) {
+            throw WouldBlockException.INSTANCE;
+        }
+        txn.keys().lookups().count(Cache.KEY_INDEX, page != null);
         if (page == null) {
-            if (!mayWait) {
-                throw WouldBlockException.INSTANCE;
-            }
             page = load(index, range);
         }
         records = page.records(range, revision);

@@ -20,7 +20,7 @@ public record ReadCaches(
         long sixteenth = maxBytes / 16;
         return new ReadCaches(
                 new KeyIndex(keys, history, 5 * sixteenth, abortIfRestorePending),
-                new VersionIndex(history, 3 * sixteenth),
+                new VersionIndex(history, 3 * sixteenth, keys.lookups()),
                 new ValueLoader(history, keys, 7 * sixteenth),
                 new ClockCache<>(sixteenth));
     }

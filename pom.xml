@@ -115,9 +115,7 @@
     <!-- The coverage profile puts its agent here. -->
     <argLine/>
     <test.itHeap>1g</test.itHeap>
-    <!-- Tests need only the classes in the start-up cache. The packages get a training run of full length. -->
-    <training.rounds>20</training.rounds>
-    <!-- True skips the AOT/CDS training run of the distribution. -->
+    <!-- True skips the AOT/CDS training run of the distribution, which takes about 20 s. -->
     <training.skip>false</training.skip>
     <xchart.version>4.0.3</xchart.version>
   </properties>

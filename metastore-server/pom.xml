@@ -501,7 +501,6 @@
               <target>
                 <exec executable="${dist.directory}/bin/metastore" timeout="900000" output="${project.build.directory}/training.log">
                   <arg value="train"/>
-                  <env key="METASTORE_JAVA_OPTS" value="-Dmetastore.training.rounds=${training.rounds}"/>
                 </exec>
               </target>
             </configuration>

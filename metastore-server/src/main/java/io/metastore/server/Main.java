@@ -1,8 +1,8 @@
 package io.metastore.server;
 
-import io.metastore.server.cli.CompilerWarmUp;
 import io.metastore.raft.FatalHandler;
 import io.metastore.server.cli.Commands;
+import io.metastore.server.cli.CompilerWarmUp;
 import io.metastore.server.cli.EtcdLookalike;
 import io.metastore.server.cli.StopSignals;
 import io.metastore.server.config.ServerConfig;

@@ -1,9 +1,9 @@
 package io.metastore.server.cli;
 
-import java.lang.reflect.AccessibleObject;
-import java.lang.reflect.Method;
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

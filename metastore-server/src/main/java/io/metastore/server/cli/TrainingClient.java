@@ -1,9 +1,9 @@
 package io.metastore.server.cli;
 
-import io.metastore.server.cli.TrainingLoad.Mix;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.metastore.server.cli.TrainingLoad.Mix;
 import io.metastore.server.logging.LogSetup;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -52,7 +52,8 @@ final class TrainingClient {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             List<String> words = List.of(line.split(" ", -1));
-            System.out.println(client.load(words.subList(2, words.size()), Mix.valueOf(words.get(0)), Integer.parseInt(words.get(1))));
+            System.out.println(client.load(
+                    words.subList(2, words.size()), Mix.valueOf(words.get(0)), Integer.parseInt(words.get(1))));
         }
     }
 

@@ -1,16 +1,15 @@
 package io.metastore.server.cli;
 
-import io.metastore.server.cli.TrainingLoad.Mix;
-import java.util.concurrent.TimeUnit;
-import java.lang.management.ManagementFactory;
-import java.lang.management.CompilationMXBean;
 import io.metastore.server.MetaStoreServer;
+import io.metastore.server.cli.TrainingLoad.Mix;
 import io.metastore.server.config.Flag;
 import io.metastore.server.data.StartException;
 import io.metastore.server.files.FileTrees;
 import io.metastore.server.transport.ReservedPort;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.lang.management.CompilationMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**

@@ -597,7 +597,7 @@ public enum Flag {
             UINT,
             "max-leases",
             "1000000",
-            "Maximum number of leases; 0 leaves only the limit that the smallest member's memory sets."),
+            "Maximum number of leases; 0 leaves only the limit that the smallest voter's memory sets."),
     MAX_WRONG_PASSWORDS(
             METASTORE,
             UINT,

@@ -56,7 +56,7 @@ record LinuxThread(Path directory) {
     /** Raises the nice value and sets the time slice, unless the operator has chosen another scheduling policy. */
     void lowerPriority(int steps, Duration slice) throws IOException {
         Long call = SCHED_SETATTR.get(System.getProperty("os.arch"));
-        if (call == null || !field(POLICY).equals("0")) {
+        if (call == null || !field(POLICY).equals("0") || hasFatalFilter()) {
             return;
         }
         ByteBuffer attributes = ByteBuffer.allocateDirect(SCHED_ATTR_BYTES)
@@ -73,6 +73,13 @@ record LinuxThread(Path directory) {
         if (result != 0) {
             throw new IOException("the kernel refused sched_setattr");
         }
+    }
+
+    /** A systemd service dies of a filtered system call. The filters of container runtimes return an error instead. */
+    private boolean hasFatalFilter() throws IOException {
+        return System.getenv("INVOCATION_ID") != null
+                && Files.readAllLines(directory.resolve("status"), StandardCharsets.ISO_8859_1)
+                        .contains("Seccomp:\t2");
     }
 
     private String field(int number) throws IOException {

@@ -98,7 +98,11 @@ public final class LeaderCalls {
                 var unused = call.response.whenComplete((response, failure) -> pending.remove(call));
                 retries.arm();
             }
-            return call.response.thenApply(type.response().decoder());
+            CompletableFuture<R> decoded =
+                    call.response.thenApply(type.response().decoder());
+            // A caller that gives up, by its own timeout for example, ends the call.
+            var unused = decoded.whenComplete((response, failure) -> call.response.cancel(false));
+            return decoded;
         }
 
         private CompletableFuture<byte[]> handle(byte[] request) {

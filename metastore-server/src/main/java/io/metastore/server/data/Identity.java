@@ -99,7 +99,10 @@ public record Identity(long clusterId, long memberId) {
         Path file = directory.identityFile();
         try {
             EtcdGuard.install(directory.root());
-            AtomicFile.replace(file, text.getBytes(UTF_8));
+            try (AtomicFile out = new AtomicFile(file)) {
+                out.writeAll(text.getBytes(UTF_8));
+                out.commit();
+            }
         } catch (IOException failure) {
             throw new StartException("cannot write identity file %s: %s".formatted(file, failure), failure);
         }

@@ -218,6 +218,7 @@ class LauncherTest {
     void memberWarmsUpOnlyWithASpareCore() throws Exception {
         String eager = "-XX:+AOTCompileEagerly";
         String gradual = "-XX:Tier2InvokeNotifyFreqLog=17";
+        write("lib/a.jar", "1");
         write("proc/meminfo", "MemTotal: 8388608 kB\n");
         write("proc/self/exe", "");
         write("proc/self/status", "Cpus_allowed_list:\t0-63\n");
@@ -253,6 +254,7 @@ class LauncherTest {
                 new ProcessBuilder("sh", launcherOfAnotherMachine().toString());
         command.command().addAll(List.of(arguments));
         command.environment().keySet().retainAll(List.of("PATH"));
+        command.environment().put("HOME", directory.toString());
         command.environment()
                 .put("METASTORE_JAVA", java(directory.resolve("java")).toString());
         command.environment().putAll(environment);

@@ -215,7 +215,7 @@ class LauncherTest {
     }
 
     @Test
-    void memberWarmsUpOnlyWithASpareCore() throws Exception {
+    void optimizingCompilerWaitsWithoutASpareCore() throws Exception {
         String eager = "-XX:+AOTCompileEagerly";
         String gradual = "-XX:Tier2InvokeNotifyFreqLog=17";
         write("lib/a.jar", "1");
@@ -234,19 +234,19 @@ class LauncherTest {
                 .doesNotContain(eager);
 
         write("sys/fs/cgroup/pod/cpu.max", "150000 100000\n");
-        assertThat(launch(jdk25)).contains(gradual).doesNotContain(eager);
+        assertThat(launch(jdk25)).contains(gradual, eager);
         write("sys/fs/cgroup/pod/cpu.max", "200000 100000\n");
-        assertThat(launch(jdk25)).contains(eager);
+        assertThat(launch(jdk25)).doesNotContain(gradual);
 
         write("proc/self/cgroup", "3:cpu,cpuacct:/\n");
         write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
         write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "50000\n");
         assertThat(launch(jdk25)).contains(gradual);
         write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
-        assertThat(launch(jdk25)).contains(eager);
+        assertThat(launch(jdk25)).doesNotContain(gradual);
 
         write("proc/self/status", "Cpus_allowed_list:\t5\n");
-        assertThat(launch(jdk25)).contains(gradual).doesNotContain(eager);
+        assertThat(launch(jdk25)).contains(gradual, eager);
     }
 
     private String launch(Map<String, String> environment, String... arguments) throws Exception {

@@ -20,6 +20,9 @@ import org.slf4j.LoggerFactory;
  * than the default, so that from Linux 6.12 on a waking request preempts it at once. It keeps a share of the CPU on
  * purpose: in the idle class it would never finish on a saturated member, and while it is descheduled it can hold a JVM
  * lock or delay a safepoint. An unprivileged process cannot raise a priority again.
+ *
+ * <p>After its burst, C1 gets the same priority. The first request of each kind initializes more classes, and their
+ * compilations would delay it more than the interpreter does.
  */
 public final class CompilerWarmUp {
     /** A tenth of the CPU that another runnable thread gets. */
@@ -70,6 +73,7 @@ public final class CompilerWarmUp {
                     command("Compiler.directives_remove");
                 }
             }
+            LinuxThread.named("C1 Compiler").lowerPriority(NICE_STEPS, SLICE);
         });
     }
 

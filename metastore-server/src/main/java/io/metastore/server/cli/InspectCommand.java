@@ -4,7 +4,6 @@ import static io.metastore.server.config.Subcommands.command;
 import static io.metastore.server.config.Subcommands.option;
 import static io.metastore.server.config.Subcommands.required;
 import static io.metastore.server.config.Subcommands.writeOut;
-import static java.util.stream.Collectors.joining;
 
 import io.metastore.server.data.StartException;
 import io.metastore.server.json.JsonText;
@@ -78,11 +77,9 @@ final class InspectCommand {
     }
 
     private static String json(StoppedMember member) {
-        Map<String, Object> fields = fields(member);
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields(member).forEach((name, value) -> fields.put(name.replace(' ', '_'), value));
         fields.put("removed", member.removed());
-        return fields.entrySet().stream()
-                .map(field -> JsonText.quote(field.getKey().replace(' ', '_')) + ":"
-                        + (field.getValue() instanceof String text ? JsonText.quote(text) : field.getValue()))
-                .collect(joining(",", "{", "}\n"));
+        return JsonText.of(fields) + "\n";
     }
 }

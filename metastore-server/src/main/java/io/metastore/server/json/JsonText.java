@@ -4,8 +4,11 @@ import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
-/** Escapes strings for JSON. Output that must equal Go's byte for byte, such as the gateway's, does not use it. */
+/** Writes compact JSON. Output that must equal Go's byte for byte, such as the gateway's, does not use it. */
 public final class JsonText {
     private JsonText() {}
 
@@ -19,5 +22,18 @@ public final class JsonText {
             throw new UncheckedIOException(impossible);
         }
         return literal.toString();
+    }
+
+    /** Returns a map as an object, a list as an array and a string quoted. Any other value must print as JSON. */
+    public static String of(Object value) {
+        if (value instanceof Map<?, ?> fields) {
+            return fields.entrySet().stream()
+                    .map(field -> of(field.getKey()) + ":" + of(field.getValue()))
+                    .collect(Collectors.joining(",", "{", "}"));
+        }
+        if (value instanceof List<?> items) {
+            return items.stream().map(JsonText::of).collect(Collectors.joining(",", "[", "]"));
+        }
+        return value instanceof String text ? quote(text) : value.toString();
     }
 }

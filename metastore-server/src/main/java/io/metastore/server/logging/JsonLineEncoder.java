@@ -9,10 +9,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 public final class JsonLineEncoder extends LineEncoder {
     @Override
     void write(StringBuilder line, ILoggingEvent event, LogLine parts, String timestamp) {
-        Json.field(line.append('{'), "level", parts.level());
-        Json.field(line.append(','), "ts", timestamp);
-        Json.field(line.append(','), "caller", parts.caller());
-        Json.field(line.append(','), "msg", parts.message());
+        appendField(line.append('{'), "level", parts.level());
+        appendField(line.append(','), "ts", timestamp);
+        appendField(line.append(','), "caller", parts.caller());
+        appendField(line.append(','), "msg", parts.message());
         appendFields(line, event, parts);
         line.append('}');
     }

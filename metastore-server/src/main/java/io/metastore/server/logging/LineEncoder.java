@@ -6,10 +6,12 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import io.metastore.server.json.JsonText;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The base of the log encoders: timestamp format and exception placement.
@@ -45,7 +47,7 @@ abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits Jso
     static void appendFields(StringBuilder line, ILoggingEvent event, LogLine parts) {
         boolean errorWritten = false;
         for (LogLine.Field field : parts.fields()) {
-            Json.field(
+            appendField(
                     line.append(','),
                     RESERVED.contains(field.name()) ? "field-" + field.name() : field.name(),
                     field.value());
@@ -53,11 +55,16 @@ abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits Jso
         }
         IThrowableProxy thrown = event.getThrowableProxy();
         if (thrown != null) {
-            Json.field(
+            appendField(
                     line.append(','),
                     errorWritten ? "cause" : "error",
                     thrown.getClassName() + (thrown.getMessage() == null ? "" : ": " + thrown.getMessage()));
-            Json.field(line.append(','), "stacktrace", ThrowableProxyUtil.asString(thrown));
+            appendField(line.append(','), "stacktrace", ThrowableProxyUtil.asString(thrown));
         }
+    }
+
+    static void appendField(StringBuilder line, String name, @Nullable Object value) {
+        boolean bare = value instanceof Integer || value instanceof Long || value instanceof Boolean;
+        line.append(JsonText.quote(name)).append(':').append(bare ? value : JsonText.quote(String.valueOf(value)));
     }
 }

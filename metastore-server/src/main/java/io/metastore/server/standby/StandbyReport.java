@@ -8,7 +8,6 @@ import io.metastore.server.json.JsonText;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -43,7 +42,7 @@ final class StandbyReport {
                     status.getPreviousStatesList().stream()
                             .map(StandbyReport::fieldsOf)
                             .toList());
-            return jsonOf(fields);
+            return JsonText.of(fields);
         }
         return fields.entrySet().stream()
                         .filter(field -> !field.getValue().equals(""))
@@ -92,18 +91,6 @@ final class StandbyReport {
         fields.put("alreadyPromoted", promotion.getAlreadyPromoted());
         fields.put("pauseSeconds", BigDecimal.valueOf(promotion.getPauseMillis(), 3));
         fields.put("notes", promotion.getNotesList());
-        return jsonOf(fields);
-    }
-
-    private static String jsonOf(Object value) {
-        if (value instanceof Map<?, ?> fields) {
-            return fields.entrySet().stream()
-                    .map(field -> jsonOf(field.getKey()) + ":" + jsonOf(field.getValue()))
-                    .collect(Collectors.joining(",", "{", "}"));
-        }
-        if (value instanceof List<?> items) {
-            return items.stream().map(StandbyReport::jsonOf).collect(Collectors.joining(",", "[", "]"));
-        }
-        return value instanceof String text ? JsonText.quote(text) : value.toString();
+        return JsonText.of(fields);
     }
 }

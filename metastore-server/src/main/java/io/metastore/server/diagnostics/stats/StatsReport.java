@@ -1,11 +1,12 @@
 package io.metastore.server.diagnostics.stats;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.metastore.server.json.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -28,27 +29,14 @@ final class StatsReport {
     }
 
     String json() {
-        List<String> members = new ArrayList<>();
-        facts.forEach((name, value) -> members.add(JsonText.quote(name) + ":" + value(value)));
-        for (Table table : tables) {
-            members.add(JsonText.quote(table.name()) + ":["
-                    + table.rows().stream()
-                            .map(row -> object(table.columns(), row))
-                            .collect(Collectors.joining(",")) + "]");
-        }
-        return "{" + String.join(",", members) + "}\n";
+        Map<String, Object> members = new LinkedHashMap<>(facts);
+        tables.forEach(
+                table -> members.put(table.name(), Lists.transform(table.rows(), row -> object(table.columns(), row))));
+        return JsonText.of(members) + "\n";
     }
 
-    private static String object(List<String> columns, List<Object> row) {
-        return IntStream.range(0, columns.size())
-                .mapToObj(i -> JsonText.quote(columns.get(i)) + ":" + value(row.get(i)))
-                .collect(Collectors.joining(",", "{", "}"));
-    }
-
-    private static String value(Object value) {
-        return value instanceof Number || value instanceof Boolean
-                ? value.toString()
-                : JsonText.quote(value.toString());
+    private static Map<String, Object> object(List<String> columns, List<Object> row) {
+        return Maps.toMap(columns, column -> row.get(columns.indexOf(column)));
     }
 
     /**

@@ -1,18 +1,13 @@
 package io.metastore.server.standby;
 
-import com.google.common.hash.Hasher;
-import com.google.common.hash.Hashing;
 import io.metastore.api.standby.PreviousState;
+import io.metastore.server.backup.continuous.SnapshotCopy;
 import io.metastore.server.backup.store.Location;
-import io.metastore.server.backup.store.Upload;
-import io.metastore.server.config.Version;
-import io.metastore.storage.backup.Backup;
 import io.metastore.storage.internal.Fsync;
 import io.metastore.storage.internal.OwnerOnly;
 import io.metastore.storage.state.StateMachine;
 import java.io.File;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +29,6 @@ final class PreviousStates {
     private static final Pattern NAME = Pattern.compile("revision-(\\d{1,19})\\.db");
     private static final int KEPT_FILES = 3;
     private static final int MAX_FILES = 10;
-    private static final int CHUNK_BYTES = 256 << 10;
 
     /** Any file may be the one that matters, so a series of seeds must not evict it before the operator can react. */
     private static final Duration MIN_AGE = Duration.ofDays(1);
@@ -73,10 +67,8 @@ final class PreviousStates {
                 Files.createDirectories(directory, OwnerOnly.directory(directory));
                 Fsync.force(directory.resolveSibling("."));
                 Location.of(directory).deleteIncomplete();
-                try (Backup backup =
-                        state.backup(Version.storage(state.members().clusterVersion()))) {
-
-                    write(backup, file, scope);
+                try (SnapshotCopy copy = new SnapshotCopy(state)) {
+                    copy.write(Location.of(file), bytes -> scope.check());
                 }
                 LOG.warn("saved the standby's state, which the source may lack file={}", file);
             }
@@ -103,21 +95,6 @@ final class PreviousStates {
         }
         states.sort(Comparator.comparingLong(PreviousState::getRevision));
         return states;
-    }
-
-    private static void write(Backup backup, Path file, Scope scope) throws IOException {
-        try (Upload out = Location.of(file).create(backup.totalBytes())) {
-            Hasher checksum = Hashing.sha256().newHasher();
-            byte[] chunk = new byte[CHUNK_BYTES];
-            for (int length = backup.read(chunk); length > 0; length = backup.read(chunk)) {
-                backup.pause();
-                scope.check();
-                checksum.putBytes(chunk, 0, length);
-                out.write(ByteBuffer.wrap(chunk, 0, length));
-            }
-            out.write(ByteBuffer.wrap(checksum.hash().asBytes()));
-            out.commit();
-        }
     }
 
     private void prune() throws IOException {

@@ -17,14 +17,14 @@ import java.util.function.LongConsumer;
  * Copies the state at the time of construction to a file. It holds no engine cursor or lock while it writes, so another
  * thread can release the state if the write hangs.
  */
-final class SnapshotCopy implements AutoCloseable {
+public final class SnapshotCopy implements AutoCloseable {
     private static final int CHUNK_BYTES = 256 << 10;
 
     private final Backup backup;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile boolean closed;
 
-    SnapshotCopy(StateMachine state) {
+    public SnapshotCopy(StateMachine state) {
         this(state.backup(Version.storage(state.members().clusterVersion())));
     }
 
@@ -40,7 +40,7 @@ final class SnapshotCopy implements AutoCloseable {
         return backup.totalBytes();
     }
 
-    void write(Location file, LongConsumer progress) throws IOException {
+    public void write(Location file, LongConsumer progress) throws IOException {
         try (Upload out = file.create(totalBytes())) {
             Hasher sha256 = Hashing.sha256().newHasher();
             byte[] chunk = new byte[CHUNK_BYTES];

@@ -1,13 +1,12 @@
 package io.metastore.server.backup;
 
+import io.metastore.server.cluster.Bootstrap;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.DataDirectory;
-import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
 import io.metastore.server.files.FileTrees;
 import io.metastore.storage.bolt.BoltFile;
-import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
@@ -15,7 +14,6 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -30,11 +28,8 @@ import org.slf4j.LoggerFactory;
  * at the end. The staging directory is created before the snapshot is read, so a member refuses to
  * start after a restore that was killed.
  */
-final class MemberRestore {
+record MemberRestore(Settings settings, Progress progress) {
     private static final Logger LOG = LoggerFactory.getLogger(MemberRestore.class);
-
-    private final Settings settings;
-    private final Progress progress;
 
     /**
      * The restore options, named as in etcdutl.
@@ -52,11 +47,6 @@ final class MemberRestore {
             boolean skipHashCheck,
             long bumpRevision) {}
 
-    MemberRestore(Settings settings, Progress progress) {
-        this.settings = settings;
-        this.progress = progress;
-    }
-
     /**
      * Restores the snapshot into the data directory.
      *
@@ -65,7 +55,11 @@ final class MemberRestore {
      */
     void run() throws ConfigException, IOException, StartException {
         InitialCluster cluster = InitialCluster.of(settings.initialCluster(), settings.clusterToken());
-        cluster.requireFounder(settings.name(), InitialCluster.peerUrls(settings.peerUrls()));
+        List<URI> ownUrls = cluster.requireFounder(settings.name(), InitialCluster.peerUrls(settings.peerUrls()));
+        Bootstrap bootstrap = Bootstrap.forNewCluster(cluster, ownUrls);
+        List<Member> members = bootstrap.founders().stream()
+                .sorted(Comparator.comparing(Member::id, Long::compareUnsigned))
+                .toList();
         Path work = DataDirectory.restoreDirectory(settings.dataDir());
         if (!isFree(settings.dataDir())) {
             throw new IOException("data-dir \"%s\" not empty or could not be read".formatted(settings.dataDir()));
@@ -85,8 +79,7 @@ final class MemberRestore {
             LOG.info("restoring snapshot path={} dataDir={}", snapshot, settings.dataDir());
             SnapshotChecksum.Reading<StartException> write = () -> {
                 try (BoltFile file = BoltFile.open(snapshot)) {
-                    List<Member> members = members(cluster);
-                    staged.write(file, identity(members), members, settings.bumpRevision(), progress);
+                    staged.write(file, bootstrap.identity(), members, settings.bumpRevision(), progress);
                 }
             };
             if (settings.skipHashCheck()) {
@@ -113,26 +106,6 @@ final class MemberRestore {
             progress.end();
         }
         LOG.info("restored snapshot path={} dataDir={}", snapshot, settings.dataDir());
-    }
-
-    private Identity identity(List<Member> members) {
-        long self = members.stream()
-                .filter(member -> member.name().equals(settings.name()))
-                .findFirst()
-                .orElseThrow()
-                .id();
-        return new Identity(
-                ClusterIds.ofCluster(members.stream().map(Member::id).toList()), self);
-    }
-
-    private static List<Member> members(InitialCluster cluster) {
-        List<Member> members = new ArrayList<>();
-        cluster.peerUrlsByName().forEach((name, urls) -> {
-            List<String> texts = urls.stream().map(URI::toString).toList();
-            members.add(new Member(ClusterIds.ofInitialMember(texts, cluster.token()), name, texts, List.of(), false));
-        });
-        members.sort(Comparator.comparing(Member::id, Long::compareUnsigned));
-        return members;
     }
 
     private static boolean isFree(Path directory) throws IOException {

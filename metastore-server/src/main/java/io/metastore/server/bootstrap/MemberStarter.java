@@ -491,7 +491,11 @@ final class MemberStarter {
     private void publish(Replica replica, List<URI> clientUrls, List<Command> profile)
             throws StartException, InterruptedException {
         Member self = new Member(
-                replica.memberId(), config.name(), texts(config.advertisePeerUrls()), texts(clientUrls), false);
+                replica.memberId(),
+                config.name(),
+                Bootstrap.texts(config.advertisePeerUrls()),
+                Bootstrap.texts(clientUrls),
+                false);
         publisher(replica).publish(self, profile);
     }
 
@@ -671,9 +675,5 @@ final class MemberStarter {
                 }
             }
         }
-    }
-
-    private static List<String> texts(List<URI> urls) {
-        return urls.stream().map(URI::toString).toList();
     }
 }

@@ -162,7 +162,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         return new Bootstrap(identity, localMember, List.of());
     }
 
-    static Bootstrap forNewCluster(InitialCluster cluster, List<URI> ownUrls) {
+    public static Bootstrap forNewCluster(InitialCluster cluster, List<URI> ownUrls) {
         List<Member> founders = new ArrayList<>();
         cluster.peerUrlsByName().forEach((name, urls) -> {
             List<String> texts = texts(urls);
@@ -218,8 +218,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                         "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
                                 + " the given URLs"
                                 + (failures.isEmpty() ? "" : ": " + String.join("; ", failures))));
-        List<Member> members =
-                cluster.getMembersList().stream().map(Member::fromProto).toList();
+        List<Member> members = PeerResponses.listed(cluster);
         Member localMember = find(mine, cluster)
                 .orElseThrow(() -> new StartException(
                         "error validating peerURLs %s: the cluster's members are %s: add this member first"
@@ -235,8 +234,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     private static Optional<Member> find(List<URI> peerUrls, MembersResponse cluster) {
-        return cluster.getMembersList().stream()
-                .map(Member::fromProto)
+        return PeerResponses.listed(cluster).stream()
                 .filter(member -> UrlEquivalence.are(ClusterPeers.urls(member), peerUrls))
                 .findFirst();
     }
@@ -255,8 +253,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             MembersResponse cluster = peer.getValue();
             if (cluster.getClusterId() != found.identity.clusterId()) {
                 foreign.add(peer.getKey());
-            } else if (cluster.getMembersList().stream()
-                    .map(Member::fromProto)
+            } else if (PeerResponses.listed(cluster).stream()
                     .anyMatch(member -> member.id() == found.identity.memberId() && hasRun(member))) {
                 throw dataIsGone(found.identity.memberId());
             } else {
@@ -290,7 +287,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                 .toList();
     }
 
-    static List<String> texts(List<URI> urls) {
+    public static List<String> texts(List<URI> urls) {
         return urls.stream().map(URI::toString).toList();
     }
 }

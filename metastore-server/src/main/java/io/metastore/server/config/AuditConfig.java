@@ -1,6 +1,5 @@
 package io.metastore.server.config;
 
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -15,16 +14,7 @@ public record AuditConfig(Path file, LogRotation rotation) {
     static Optional<AuditConfig> from(TypedOptions typed) {
         long maxMegabytes = typed.between(Flag.AUDIT_LOG_MAX_MEGABYTES, 1, 1 << 20);
         int maxFiles = (int) typed.between(Flag.AUDIT_LOG_MAX_FILES, 0, 100_000);
-        String file = typed.options().get(Flag.AUDIT_LOG);
-        if (file.isEmpty()) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(
-                    new AuditConfig(Path.of(file), new LogRotation(maxMegabytes << 20, 0, maxFiles, false, false)));
-        } catch (InvalidPathException invalid) {
-            typed.problems().add("--audit-log: " + invalid.getMessage());
-            return Optional.empty();
-        }
+        LogRotation rotation = new LogRotation(maxMegabytes << 20, 0, maxFiles, false, false);
+        return typed.path(Flag.AUDIT_LOG).map(file -> new AuditConfig(file, rotation));
     }
 }

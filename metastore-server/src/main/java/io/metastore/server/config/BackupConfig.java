@@ -1,7 +1,6 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.value.GoDuration;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,15 +33,7 @@ public record BackupConfig(
         }
         // An unused setting is still logged.
         S3Config.checkEndpoint(typed.options().get(Flag.BACKUP_S3_ENDPOINT), typed.problems());
-        if (directory.isEmpty()) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(new BackupConfig(Path.of(directory), interval, snapshotInterval, retention));
-        } catch (InvalidPathException invalid) {
-            typed.problems().add("--backup-dir: " + invalid.getMessage());
-            return Optional.empty();
-        }
+        return typed.path(Flag.BACKUP_DIR).map(path -> new BackupConfig(path, interval, snapshotInterval, retention));
     }
 
     private static Duration duration(TypedOptions typed, Flag flag) {

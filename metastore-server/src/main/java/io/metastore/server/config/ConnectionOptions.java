@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -33,8 +32,6 @@ public final class ConnectionOptions {
     private static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
     private static final String ENDPOINTS_VARIABLE = "ETCDCTL_ENDPOINTS";
     private static final String SKIP_VERIFY = "insecure-skip-tls-verify";
-    /** The spellings that Go's strconv.ParseBool accepts. */
-    private static final Set<String> TRUE = Set.of("1", "t", "T", "true", "True", "TRUE");
 
     private final ParseResult flags;
     private final Map<String, String> environment;
@@ -190,7 +187,7 @@ public final class ConnectionOptions {
 
     /** The variable does not override an explicit {@code --cacert}. */
     private boolean skipsVerification() {
-        return TRUE.contains(setting(SKIP_VERIFY)) && (hasFlag(SKIP_VERIFY) || !hasFlag("cacert"));
+        return FlagKind.asBool(setting(SKIP_VERIFY)).orElse(false) && (hasFlag(SKIP_VERIFY) || !hasFlag("cacert"));
     }
 
     private boolean hasFlag(String name) {

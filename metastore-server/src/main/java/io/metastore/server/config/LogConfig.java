@@ -73,11 +73,7 @@ public record LogConfig(String level, Format format, List<String> outputs, Optio
     }
 
     private static List<String> outputs(String list, List<String> problems) {
-        List<String> named = List.of(list.split(",", -1)).stream()
-                .map(String::trim)
-                .filter(name -> !name.isEmpty())
-                .distinct()
-                .toList();
+        List<String> named = TlsOptions.items(list).stream().distinct().toList();
         if (named.size() > 1 && named.contains(DEFAULT)) {
             problems.add("multi logoutput for \"default\" is not supported yet");
         }

@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Prints the effective settings as a configuration file. Explicit settings name their source, and defaults appear as
@@ -91,11 +90,7 @@ public final class PrintedConfig {
     }
 
     private static String list(String value) {
-        return Stream.of(value.split(","))
-                .map(String::trim)
-                .filter(item -> !item.isEmpty())
-                .map(JsonText::quote)
-                .collect(Collectors.joining(", ", "[", "]"));
+        return TlsOptions.items(value).stream().map(JsonText::quote).collect(Collectors.joining(", ", "[", "]"));
     }
 
     /** Formats a value for the file. As in etcd, durations are integer nanoseconds. */

@@ -1,7 +1,6 @@
 package io.metastore.server.config;
 
 import io.metastore.internal.remote.Endpoint;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +21,6 @@ public record StandbyConfig(
         String user,
         Optional<Path> passwordFile,
         Duration verifyInterval) {
-
     private static final Duration MIN_VERIFY_INTERVAL = Duration.ofMillis(100);
 
     public StandbyConfig {
@@ -37,8 +35,8 @@ public record StandbyConfig(
         }
         requireTogether(typed, Flag.STANDBY_CERT, Flag.STANDBY_KEY);
         requireTogether(typed, Flag.STANDBY_USER, Flag.STANDBY_PASSWORD_FILE);
-        Optional<Path> trustedCa = path(typed, Flag.STANDBY_CACERT);
-        Optional<Path> certificate = path(typed, Flag.STANDBY_CERT);
+        Optional<Path> trustedCa = typed.path(Flag.STANDBY_CACERT);
+        Optional<Path> certificate = typed.path(Flag.STANDBY_CERT);
         List<String> endpoints = new ArrayList<>();
         try {
             Endpoint.parseList(listed, trustedCa.isPresent() || certificate.isPresent())
@@ -54,26 +52,15 @@ public record StandbyConfig(
                 endpoints,
                 trustedCa,
                 certificate,
-                path(typed, Flag.STANDBY_KEY),
+                typed.path(Flag.STANDBY_KEY),
                 typed.options().get(Flag.STANDBY_USER),
-                path(typed, Flag.STANDBY_PASSWORD_FILE),
+                typed.path(Flag.STANDBY_PASSWORD_FILE),
                 interval));
     }
 
     private static void requireTogether(TypedOptions typed, Flag one, Flag other) {
         if (typed.options().get(one).isEmpty() != typed.options().get(other).isEmpty()) {
             typed.problems().add("--%s and --%s must be set together".formatted(one.flagName(), other.flagName()));
-        }
-    }
-
-    private static Optional<Path> path(TypedOptions typed, Flag flag) {
-        try {
-            return Optional.of(typed.options().get(flag))
-                    .filter(text -> !text.isEmpty())
-                    .map(Path::of);
-        } catch (InvalidPathException invalid) {
-            typed.problems().add("--" + flag.flagName() + ": " + invalid.getMessage());
-            return Optional.empty();
         }
     }
 }

@@ -61,7 +61,12 @@ final class TlsOptions {
     }
 
     static List<String> list(Options options, Flag flag) {
-        return Stream.of(options.get(flag).split(","))
+        return items(options.get(flag));
+    }
+
+    /** Splits at commas, and drops blank items. */
+    static List<String> items(String list) {
+        return Stream.of(list.split(","))
                 .map(String::trim)
                 .filter(item -> !item.isEmpty())
                 .toList();

@@ -1,9 +1,12 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.value.GoDuration;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * Typed access to the options. An invalid value is added to {@code problems} and replaced by a placeholder, so that
@@ -48,5 +51,17 @@ record TypedOptions(Options options, List<String> problems) {
                     "--%s: not %s: %s".formatted(flag.flagName(), flag.kind().expected(flag.flagName()), text));
         }
         return Math.max(min, 1);
+    }
+
+    /** Returns empty if the flag is empty or invalid. */
+    Optional<Path> path(Flag flag) {
+        try {
+            return Optional.of(options.get(flag))
+                    .filter(text -> !text.isEmpty())
+                    .map(Path::of);
+        } catch (InvalidPathException invalid) {
+            problems.add("--" + flag.flagName() + ": " + invalid.getMessage());
+            return Optional.empty();
+        }
     }
 }

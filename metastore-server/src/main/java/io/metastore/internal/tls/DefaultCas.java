@@ -74,7 +74,7 @@ public final class DefaultCas {
         return ((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers();
     }
 
-    static KeyStore storeOf(X509Certificate[] cas) throws GeneralSecurityException {
+    public static KeyStore storeOf(X509Certificate[] cas) throws GeneralSecurityException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         try {
             store.load(null, null);

@@ -15,7 +15,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -240,11 +240,8 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     }
 
     private Status tooLarge(long bytes) {
-        if (bytes <= parts.maxMessageBytes()) { // the memory budget has lowered the limit for bodies
-            return RequestSizeLimit.unaffordable(bytes, parts.maxBodyBytes());
-        }
-        return Status.RESOURCE_EXHAUSTED.withDescription(String.format(
-                Locale.ROOT, "grpc: received message larger than max (%d vs. %d)", bytes, parts.maxMessageBytes()));
+        // The memory budget may have lowered the limit for bodies below the limit for messages.
+        return Objects.requireNonNull(new RequestSizeLimit(parts.maxMessageBytes(), parts.maxBodyBytes()).check(bytes));
     }
 
     // ---- service responses

@@ -1,6 +1,5 @@
 package io.metastore.server.grpc;
 
-import com.google.common.io.ByteStreams;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -8,10 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import io.metastore.server.grpc.wire.RawBytes;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,22 +17,6 @@ import org.jspecify.annotations.Nullable;
  * Rejects calls of unknown methods with grpc-go's messages, which etcd clients expect.
  */
 final class UnknownMethods extends HandlerRegistry {
-    private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
-        @Override
-        public InputStream stream(byte[] value) {
-            return new ByteArrayInputStream(value);
-        }
-
-        @Override
-        public byte[] parse(InputStream stream) {
-            try {
-                return ByteStreams.toByteArray(stream);
-            } catch (IOException failure) {
-                throw new UncheckedIOException(failure);
-            }
-        }
-    };
-
     private final Set<String> services;
 
     UnknownMethods(List<ServerServiceDefinition> services) {
@@ -55,8 +35,8 @@ final class UnknownMethods extends HandlerRegistry {
         MethodDescriptor<byte[], byte[]> descriptor = MethodDescriptor.<byte[], byte[]>newBuilder()
                 .setType(MethodDescriptor.MethodType.UNKNOWN)
                 .setFullMethodName(fullName)
-                .setRequestMarshaller(BYTES)
-                .setResponseMarshaller(BYTES)
+                .setRequestMarshaller(RawBytes.MARSHALLER)
+                .setResponseMarshaller(RawBytes.MARSHALLER)
                 .build();
         return ServerMethodDefinition.create(descriptor, (call, headers) -> {
             call.close(Status.UNIMPLEMENTED.withDescription(reason), new Metadata());

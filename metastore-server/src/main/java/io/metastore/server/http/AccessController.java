@@ -102,12 +102,9 @@ final class AccessController extends ChannelDuplexHandler {
         }
         String name = nameOf(host == null ? "" : host);
         if (!isSecured(context.channel()) && !allows(hosts, name)) {
-            FullHttpResponse refusal = text(
+            return RequestHandler.error(
                     HttpResponseStatus.MISDIRECTED_REQUEST,
-                    PLAIN,
                     UNKNOWN_HOST.formatted('"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
-            refusal.headers().set("X-Content-Type-Options", "nosniff");
-            return refusal;
         }
         boolean cors = site == null || !site.serves(request.uri());
         origin = cors ? origins.corsOrigin(request.headers()) : null;

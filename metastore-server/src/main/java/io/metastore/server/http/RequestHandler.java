@@ -211,7 +211,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
                 : text(HttpResponseStatus.BAD_REQUEST, PLAIN, "400 Bad Request");
     }
 
-    private static FullHttpResponse error(HttpResponseStatus status, String body) {
+    static FullHttpResponse error(HttpResponseStatus status, String body) {
         FullHttpResponse response = text(status, PLAIN, body);
         response.headers().set("X-Content-Type-Options", "nosniff");
         return response;

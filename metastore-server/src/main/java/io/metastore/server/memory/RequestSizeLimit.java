@@ -17,14 +17,13 @@ public record RequestSizeLimit(int configuredBytes, int affordableBytes) {
             return Status.RESOURCE_EXHAUSTED.withDescription(String.format(
                     Locale.ROOT, "grpc: received message larger than max (%d vs. %d)", bytes, configuredBytes));
         }
-        return bytes > affordableBytes ? unaffordable(bytes, affordableBytes) : null;
-    }
-
-    public static Status unaffordable(long bytes, long maxBytes) {
+        if (bytes <= affordableBytes) {
+            return null;
+        }
         return Status.RESOURCE_EXHAUSTED.withDescription(String.format(
                 Locale.ROOT,
                 "metastore: request is too large for this member's memory (%d vs. %d); raise --memory-budget",
                 bytes,
-                maxBytes));
+                affordableBytes));
     }
 }

@@ -11,10 +11,8 @@ import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.internal.remote.CallException;
-import java.io.ByteArrayInputStream;
+import io.metastore.server.grpc.wire.RawBytes;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +31,7 @@ final class SourceWatch implements AutoCloseable {
     private static final long STALL_POLLS = Duration.ofSeconds(10).dividedBy(Scope.POLL);
 
     private static final MethodDescriptor<WatchRequest, byte[]> WATCH = WatchGrpc.getWatchMethod().toBuilder(
-                    WatchGrpc.getWatchMethod().getRequestMarshaller(), new Unparsed())
+                    WatchGrpc.getWatchMethod().getRequestMarshaller(), RawBytes.MARSHALLER)
             .build();
 
     private final Source source;
@@ -192,22 +190,6 @@ final class SourceWatch implements AutoCloseable {
                     silentPolls.set(0);
                 }
             };
-        }
-    }
-
-    private static final class Unparsed implements MethodDescriptor.Marshaller<byte[]> {
-        @Override
-        public InputStream stream(byte[] message) {
-            return new ByteArrayInputStream(message);
-        }
-
-        @Override
-        public byte[] parse(InputStream message) {
-            try {
-                return message.readAllBytes();
-            } catch (IOException unreadable) {
-                throw new UncheckedIOException(unreadable);
-            }
         }
     }
 }

@@ -1,12 +1,12 @@
 package io.metastore.server.backup.s3;
 
+import io.metastore.internal.tls.DefaultCas;
 import io.metastore.internal.tls.Pem;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.cert.Certificate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
@@ -30,12 +30,8 @@ final class TlsSockets extends SSLSocketFactory {
         }
     }
 
-    private static SSLContext trusting(byte[] pem) throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-        store.load(null, null);
-        for (Certificate certificate : Pem.certificates(pem)) {
-            store.setCertificateEntry("ca" + store.size(), certificate);
-        }
+    private static SSLContext trusting(byte[] pem) throws GeneralSecurityException {
+        KeyStore store = DefaultCas.storeOf(Pem.certificates(pem));
 
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(store);

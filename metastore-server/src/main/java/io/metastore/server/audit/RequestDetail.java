@@ -65,21 +65,17 @@ final class RequestDetail {
         reads = 0;
         writes = 0;
         if (request instanceof PutRequest put) {
-            range("", put.getKey(), ByteString.EMPTY);
-            endRanges();
+            key(put.getKey());
             id("lease", put.getLease());
         } else if (request instanceof RangeRequest get) {
-            range("", get.getKey(), get.getRangeEnd());
-            endRanges();
+            onlyRange(get.getKey(), get.getRangeEnd());
         } else if (request instanceof TxnRequest txn) {
             txn(txn);
             endRanges();
         } else if (request instanceof DeleteRangeRequest delete) {
-            range("", delete.getKey(), delete.getRangeEnd());
-            endRanges();
+            onlyRange(delete.getKey(), delete.getRangeEnd());
         } else if (request instanceof WatchCreateRequest watch) {
-            range("", watch.getKey(), watch.getRangeEnd());
-            endRanges();
+            onlyRange(watch.getKey(), watch.getRangeEnd());
         } else if (request instanceof CompactionRequest compact) {
             line.raw(",\"compact\":").number(compact.getRevision());
         } else {
@@ -178,12 +174,10 @@ final class RequestDetail {
         } else if (request instanceof AuthRoleGrantPermissionRequest grant) {
             name("role", grant.getName());
             name("permission", grant.getPerm().getPermType().name());
-            range("", grant.getPerm().getKey(), grant.getPerm().getRangeEnd());
-            endRanges();
+            onlyRange(grant.getPerm().getKey(), grant.getPerm().getRangeEnd());
         } else if (request instanceof AuthRoleRevokePermissionRequest revoke) {
             name("role", revoke.getRole());
-            range("", revoke.getKey(), revoke.getRangeEnd());
-            endRanges();
+            onlyRange(revoke.getKey(), revoke.getRangeEnd());
         }
     }
 
@@ -225,7 +219,11 @@ final class RequestDetail {
     }
 
     private void key(ByteString key) {
-        range("", key, ByteString.EMPTY);
+        onlyRange(key, ByteString.EMPTY);
+    }
+
+    private void onlyRange(ByteString key, ByteString end) {
+        range("", key, end);
         endRanges();
     }
 

@@ -9,46 +9,21 @@ import java.util.Optional;
 
 /** How {@code etcdutl} prints a snapshot status or a hash (etcd: etcdutl/printer*.go). */
 public enum StatusFormat {
-    SIMPLE {
-        @Override
-        String print(SnapshotStatus status) {
-            return String.join(", ", row(status)) + "\n";
-        }
-    },
-    JSON {
-        @Override
-        String print(SnapshotStatus status) {
-            return String.format(
-                    Locale.ROOT,
-                    "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}%n",
-                    Integer.toUnsignedLong(status.hash()),
-                    status.revision(),
-                    status.totalKeys(),
-                    status.totalBytes(),
-                    status.version());
-        }
-    },
-    FIELDS {
-        @Override
-        String print(SnapshotStatus status) {
-            return String.format(
-                    Locale.ROOT,
-                    "\"Hash\" : %d%n\"Revision\" : %d%n\"Keys\" : %d%n\"Size\" : %d%n\"Version\" : %s%n",
-                    Integer.toUnsignedLong(status.hash()),
-                    status.revision(),
-                    status.totalKeys(),
-                    status.totalBytes(),
-                    status.version());
-        }
-    },
-    TABLE {
-        @Override
-        String print(SnapshotStatus status) {
-            return table(List.of("HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"), row(status));
-        }
-    };
+    SIMPLE,
+    JSON,
+    FIELDS,
+    TABLE;
 
-    abstract String print(SnapshotStatus status);
+    String print(SnapshotStatus status) {
+        return switch (this) {
+            case SIMPLE -> String.join(", ", row(status)) + "\n";
+            case JSON ->
+                fill("{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}%n", status);
+            case FIELDS ->
+                fill("\"Hash\" : %d%n\"Revision\" : %d%n\"Keys\" : %d%n\"Size\" : %d%n\"Version\" : %s%n", status);
+            case TABLE -> table(List.of("HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"), row(status));
+        };
+    }
 
     public String print(KvHash hash) {
         String value = Integer.toUnsignedString(hash.hash());
@@ -64,6 +39,17 @@ public enum StatusFormat {
             case TABLE ->
                 table(List.of("HASH", "HASH REVISION", "COMPACT REVISION"), List.of(value, revision, compacted));
         };
+    }
+
+    private static String fill(String template, SnapshotStatus status) {
+        return String.format(
+                Locale.ROOT,
+                template,
+                Integer.toUnsignedLong(status.hash()),
+                status.revision(),
+                status.totalKeys(),
+                status.totalBytes(),
+                status.version());
     }
 
     private static String table(List<String> names, List<String> cells) {

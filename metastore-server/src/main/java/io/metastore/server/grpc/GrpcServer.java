@@ -191,14 +191,13 @@ public final class GrpcServer implements AutoCloseable {
                 new StalledClients(settings.admission()),
                 new FiniteCalls(services));
         var unused = acceptLoop.scheduleWithFixedDelay(sockets.stalled::check, 1, 1, TimeUnit.SECONDS);
-        GrpcServer server;
+        List<SocketAddress> bound = new ArrayList<>();
         Server inProcess = null;
         try {
             // First, because the gateway calls it, and a request may already wait on a port.
             if (!services.isEmpty()) {
                 inProcess = inProcess(settings, services, sockets).start();
             }
-            List<SocketAddress> bound = new ArrayList<>();
             for (Listener listen : settings.addresses().listeners()) {
                 ProtocolDetector.Offer offer = offer(listen, front, rejected);
                 ListenSocket socket = settings.addresses().release(listen);
@@ -212,23 +211,13 @@ public final class GrpcServer implements AutoCloseable {
                 servers.add(listener);
                 listener.getListenSockets().forEach(address -> bound.add(socket.bound(address)));
             }
-            server = new GrpcServer(
-                    acceptLoop,
-                    loops,
-                    new GracefulStop(connections, sockets.calls, waiting, servers, inProcess),
-                    httpPorts,
-                    bound);
         } catch (IOException | RuntimeException failure) {
-            new GrpcServer(
-                            acceptLoop,
-                            loops,
-                            new GracefulStop(connections, sockets.calls, waiting, servers, inProcess),
-                            httpPorts,
-                            List.of())
-                    .close();
+            GracefulStop stop = new GracefulStop(connections, sockets.calls, waiting, servers, inProcess);
+            new GrpcServer(acceptLoop, loops, stop, httpPorts, bound).close();
             throw failure;
         }
-        return server;
+        GracefulStop stop = new GracefulStop(connections, sockets.calls, waiting, servers, inProcess);
+        return new GrpcServer(acceptLoop, loops, stop, httpPorts, bound);
     }
 
     private static Server listener(

@@ -105,25 +105,28 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     /** Completes when the member has registered the watch. */
     static CompletableFuture<Watch> open(Rpc rpc, Keys keys, long fromRevision, Consumer<WatchEvent> listener) {
         requireNonNull(listener, "listener");
-        return new ResumingWatch(
-                        rpc,
-                        keys,
-                        fromRevision,
-                        false,
-                        rpc.runtime().watchListeners(),
-                        event -> listener.accept(rpc.namespace().event(event)))
-                .start();
+        return open(
+                rpc,
+                keys,
+                fromRevision,
+                false,
+                event -> listener.accept(rpc.namespace().event(event)));
     }
 
     static CompletableFuture<Watch> openChanges(Rpc rpc, Keys keys, long fromRevision, Consumer<Change> listener) {
         requireNonNull(listener, "listener");
+        return open(
+                rpc,
+                keys,
+                fromRevision,
+                true,
+                event -> listener.accept(rpc.namespace().change(event)));
+    }
+
+    private static CompletableFuture<Watch> open(
+            Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Consumer<Event> listener) {
         return new ResumingWatch(
-                        rpc,
-                        keys,
-                        fromRevision,
-                        true,
-                        rpc.runtime().watchListeners(),
-                        event -> listener.accept(rpc.namespace().change(event)))
+                        rpc, keys, fromRevision, wantsPrevious, rpc.runtime().watchListeners(), listener)
                 .start();
     }
 

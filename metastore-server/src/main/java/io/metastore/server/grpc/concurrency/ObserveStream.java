@@ -12,6 +12,7 @@ import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.grpc.wire.GrpcErrors;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,11 +126,7 @@ final class ObserveStream {
                 LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
     }
 
-    private interface Events {
-        void take(WatchResponse response);
-    }
-
-    private void watch(WatchCreateRequest.Builder request, Events events) {
+    private void watch(WatchCreateRequest.Builder request, Consumer<WatchResponse> events) {
         LocalWatch[] opened = new LocalWatch[1];
         LocalWatch newWatch = member.watch(request.build(), new LocalWatch.Listener() {
             @Override
@@ -137,7 +134,7 @@ final class ObserveStream {
                 syncContext.execute(() -> {
                     if (isCurrent(opened[0])) {
                         held = true;
-                        events.take(response);
+                        events.accept(response);
                     }
                 });
             }

@@ -12,18 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Refuses changes that could cost the quorum, based on this member's connections (etcd: server.go, mayAddMember and
  * related methods; membership/cluster.go, IsReadyTo...).
  */
-final class ReconfigChecks {
+record ReconfigChecks(MemberStore members, PeerNetwork peers, long self) {
     private static final Duration HEALTHY_FOR = Duration.ofSeconds(5);
-
-    private final MemberStore members;
-    private final PeerNetwork peers;
-    private final long self;
-
-    ReconfigChecks(MemberStore members, PeerNetwork peers, long self) {
-        this.members = members;
-        this.peers = peers;
-        this.self = self;
-    }
 
     @Nullable
     EtcdError refusalToAdd(boolean learner) {

@@ -21,7 +21,8 @@ import java.util.concurrent.TimeUnit;
  * first, so both protocols get the same TLS and certificate checks.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
-final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegotiator {
+record PeerNegotiation(ProtocolDetector.Offer offer, Framed framed)
+        implements InternalProtocolNegotiator.ProtocolNegotiator {
     private static final long HANDSHAKE_SECONDS = 10;
 
     /** Whether the caller on a gRPC connection has presented a trusted certificate. */
@@ -30,14 +31,6 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
     /** Creates the handler of a framed connection, which cancels the timeout after its handshake. */
     interface Framed {
         ChannelHandler create(Channel channel, boolean verified, Future<?> timeout);
-    }
-
-    private final ProtocolDetector.Offer offer;
-    private final Framed framed;
-
-    PeerNegotiation(ProtocolDetector.Offer offer, Framed framed) {
-        this.offer = offer;
-        this.framed = framed;
     }
 
     @Override

@@ -10,15 +10,7 @@ import io.metastore.server.transport.CallOrigin;
 /**
  * Creates audit records and identifies their users.
  */
-public final class Auditor {
-    private final CallObserver observer;
-    private final Access access;
-
-    public Auditor(CallObserver observer, Access access) {
-        this.observer = observer;
-        this.access = access;
-    }
-
+public record Auditor(CallObserver observer, Access access) {
     /**
      * Creates the record of a new call, which is anonymous until identified.
      */

@@ -1,6 +1,7 @@
 package io.metastore.bench.cluster;
 
-import io.metastore.bench.cluster.ServerSetup.Plain;
+import static io.metastore.bench.cluster.ServerSetup.plain;
+
 import java.nio.file.Path;
 import java.util.List;
 
@@ -27,24 +28,21 @@ public enum Pairing {
     public List<ServerSetup> sides(ServerLauncher launcher) {
         ServerProgram other = launcher.programs().get(0);
         ServerProgram metastore = launcher.programs().get(1);
-        ServerSetup baseline = new Plain(other.name(), other);
-        ServerSetup ours = new Plain("ours", metastore);
+        ServerSetup baseline = plain(other.name(), other);
+        ServerSetup ours = plain("ours", metastore);
         Path dir = launcher.dir();
         return switch (this) {
             case ETCD_AND_OURS -> List.of(baseline, ours);
             case OVER_TLS -> {
                 ServerCertificate tls = ServerCertificate.make(dir.resolve("tls"));
-                yield List.of(new Plain(other.name(), other.over(tls)), new Plain("ours", metastore.over(tls)));
+                yield List.of(plain(other.name(), other.over(tls)), plain("ours", metastore.over(tls)));
             }
-            case OURS_AND_OURS -> List.of(ours, new Plain("ours again", metastore));
-            case OURS_AND_AUTH -> List.of(ours, AuthServerSetup.of("ours with auth", metastore));
-            case ETCD_AND_AUTH -> List.of(baseline, AuthServerSetup.of(other.name() + " with auth", other));
-            case OURS_AND_AUDIT ->
-                List.of(ours, AuditServerSetup.of("ours with audit", metastore, dir.resolve("audit.log")));
-            case OURS_AND_BACKUP ->
-                List.of(ours, BackupServerSetup.of("ours with backup", metastore, dir.resolve("backup")));
-            case OURS_AND_METRICS ->
-                List.of(ours, new Plain("ours with metrics", metastore.with("--metrics=extensive")));
+            case OURS_AND_OURS -> List.of(ours, plain("ours again", metastore));
+            case OURS_AND_AUTH -> List.of(ours, ours.withAuth());
+            case ETCD_AND_AUTH -> List.of(baseline, baseline.withAuth());
+            case OURS_AND_AUDIT -> List.of(ours, ours.withAudit(dir.resolve("audit.log")));
+            case OURS_AND_BACKUP -> List.of(ours, ours.withBackup(dir.resolve("backup")));
+            case OURS_AND_METRICS -> List.of(ours, plain("ours with metrics", metastore.with("--metrics=extensive")));
         };
     }
 }

@@ -174,7 +174,9 @@ final class Comparison implements AutoCloseable {
         List<String> remarks = new ArrayList<>();
         rounds(Duration.ZERO).run(0, server -> {
             Side side = side(server);
-            side.cluster.members().forEach(member -> side.setup.remark(member).ifPresent(remarks::add));
+            side.cluster
+                    .members()
+                    .forEach(member -> side.setup.remark().apply(member).ifPresent(remarks::add));
         });
         return remarks;
     }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.bench.FakeEtcd;
 import io.metastore.bench.cluster.ServerLauncher;
-import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.cluster.ServerSetup;
 import io.metastore.bench.measure.Samples;
@@ -28,12 +27,11 @@ class ComparisonIT {
     private Path dir;
 
     /** Records its name on each call of {@code remark}. */
-    private record RecordingSetup(String name, ServerProgram program, List<String> notes) implements ServerSetup {
-        @Override
-        public Optional<String> remark(ServerProcess server) {
+    private static ServerSetup recording(String name, ServerProgram program, List<String> notes) {
+        return new ServerSetup(name, program, false, server -> {
             notes.add(name);
             return Optional.of("of " + name);
-        }
+        });
     }
 
     @Test
@@ -50,8 +48,7 @@ class ComparisonIT {
                 "--work-dir=" + dir.resolve("work"));
         ServerProgram fake = new ServerProgram("fake", FakeEtcd.program(dir), List.of());
         List<String> notes = new ArrayList<>();
-        List<ServerSetup> sides =
-                List.of(new RecordingSetup("one", fake, notes), new RecordingSetup("other", fake, notes));
+        List<ServerSetup> sides = List.of(recording("one", fake, notes), recording("other", fake, notes));
 
         AtomicInteger loads = new AtomicInteger();
         Scenario numbered = Scenario.of(

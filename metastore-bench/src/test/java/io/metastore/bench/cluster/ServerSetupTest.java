@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(20)
-class AuditServerSetupTest {
+class ServerSetupTest {
     private static final String METRICS = """
             # TYPE metastore_audit_lost_total counter
             metastore_audit_lost_total 3.0
@@ -17,11 +17,10 @@ class AuditServerSetupTest {
 
     @Test
     void countersAreReadFromTheTextFormat() {
-        assertThat(AuditServerSetup.counter(METRICS, "metastore_audit_lost_total"))
-                .isEqualTo(3);
-        assertThat(AuditServerSetup.counter(METRICS, "metastore_audit_written_total"))
+        assertThat(ServerSetup.counter(METRICS, "metastore_audit_lost_total")).isEqualTo(3);
+        assertThat(ServerSetup.counter(METRICS, "metastore_audit_written_total"))
                 .isEqualTo(15_000_000);
-        assertThatThrownBy(() -> AuditServerSetup.counter(METRICS, "metastore_audit_other_total"))
+        assertThatThrownBy(() -> ServerSetup.counter(METRICS, "metastore_audit_other_total"))
                 .hasMessageContaining("no metric metastore_audit_other_total");
     }
 }

@@ -2,6 +2,11 @@ package io.metastore.bench.jmh;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.PutResponse;
 import java.util.SplittableRandom;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Scope;
@@ -16,7 +21,9 @@ import org.openjdk.jmh.infra.ThreadParams;
 @State(Scope.Thread)
 public class Client {
     private Channel channel;
-    private Calls calls;
+    private KVGrpc.KVBlockingStub kv;
+    private LeaseGrpc.LeaseBlockingStub leases;
+    private MaintenanceGrpc.MaintenanceBlockingStub maintenance;
     private SplittableRandom random;
     private int thread;
     private long count;
@@ -25,7 +32,9 @@ public class Client {
     public void connect(Member member, ThreadParams threads) {
         thread = threads.getThreadIndex();
         channel = member.channel(thread);
-        calls = new Calls(channel);
+        kv = KVGrpc.newBlockingStub(channel);
+        leases = LeaseGrpc.newBlockingStub(channel);
+        maintenance = MaintenanceGrpc.newBlockingStub(channel);
         random = new SplittableRandom(thread);
     }
 
@@ -33,8 +42,29 @@ public class Client {
         return channel;
     }
 
-    Calls calls() {
-        return calls;
+    KVGrpc.KVBlockingStub kv() {
+        return kv;
+    }
+
+    LeaseGrpc.LeaseBlockingStub leases() {
+        return leases;
+    }
+
+    MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
+        return maintenance;
+    }
+
+    PutResponse put(ByteString key, ByteString value) {
+        return kv.put(Requests.put(key, value));
+    }
+
+    /** Performs a linearizable read. */
+    Object get(ByteString key) {
+        return kv.range(Requests.get(key));
+    }
+
+    Object delete(ByteString key) {
+        return kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());
     }
 
     /** Returns the next sequence number, starting at 0. */

@@ -26,17 +26,9 @@ public class KvBenchmark extends Measured {
     public static class Filled {
         @Setup(Level.Trial)
         public void fill(Member member) {
-            Calls calls = new Calls(member.channel(0));
-            for (int i = 0; i < KEYS; i++) {
-                calls.put(Requests.key("bench/get/", i), VALUE);
-                calls.put(Requests.key("bench/shared/", i), VALUE);
-            }
-            for (int i = 0; i < RANGE_KEYS; i++) {
-                calls.put(Requests.key("bench/range/", i), VALUE);
-            }
-            for (int i = 0; i < MIXED_KEYS; i++) {
-                calls.put(Requests.key("bench/mixed/", i), VALUE);
-            }
+            member.fill(KEYS, VALUE, "bench/get/", "bench/shared/");
+            member.fill(RANGE_KEYS, VALUE, "bench/range/");
+            member.fill(MIXED_KEYS, VALUE, "bench/mixed/");
         }
     }
 
@@ -48,66 +40,66 @@ public class KvBenchmark extends Measured {
         @Setup(Level.Invocation)
         public void put(Client client) {
             key = client.newKey("bench/delete/");
-            client.calls().put(key, VALUE);
+            client.put(key, VALUE);
         }
     }
 
     /** Puts a new key. */
     @Benchmark
     public Object put(Client client) {
-        return client.calls().put(client.newKey("bench/put/"), VALUE);
+        return client.put(client.newKey("bench/put/"), VALUE);
     }
 
     /** All threads overwrite the same 1,000 keys. */
     @Benchmark
     @Threads(PARALLEL)
     public Object putContended(Client client) {
-        return client.calls().put(Requests.key("bench/contended/", client.next() % KEYS), VALUE);
+        return client.put(Requests.key("bench/contended/", client.next() % KEYS), VALUE);
     }
 
     /** Each thread overwrites its own 1,000 keys. */
     @Benchmark
     @Threads(PARALLEL)
     public Object putDisjoint(Client client) {
-        return client.calls().put(client.ownKey("bench/disjoint/", client.next() % KEYS), VALUE);
+        return client.put(client.ownKey("bench/disjoint/", client.next() % KEYS), VALUE);
     }
 
     /** Performs a linearizable read of one of 1,000 keys. */
     @Benchmark
     public Object get(Client client, Filled filled) {
-        return client.calls().get(Requests.key("bench/get/", client.next() % KEYS));
+        return client.get(Requests.key("bench/get/", client.next() % KEYS));
     }
 
     /** Runs {@link #get} on several threads. */
     @Benchmark
     @Threads(PARALLEL)
     public Object getParallel(Client client, Filled filled) {
-        return client.calls().get(Requests.key("bench/get/", client.next() % KEYS));
+        return client.get(Requests.key("bench/get/", client.next() % KEYS));
     }
 
     /** Deletes an existing key. */
     @Benchmark
     public Object delete(Client client, ExistingKey existing) {
-        return client.calls().delete(existing.key);
+        return client.delete(existing.key);
     }
 
     /** Performs a linearizable read of 100 keys with their values. */
     @Benchmark
     public Object range(Client client, Filled filled) {
-        return client.calls().range(RANGE);
+        return client.kv().range(RANGE);
     }
 
     /** Runs a create-if-absent transaction that always succeeds. */
     @Benchmark
     public Object txn(Client client) {
-        return client.calls().txn(Requests.create(client.newKey("bench/txn/"), VALUE));
+        return client.kv().txn(Requests.create(client.newKey("bench/txn/"), VALUE));
     }
 
     /** All threads try to create the same keys in the same order. One creates each key, and the rest read it. */
     @Benchmark
     @Threads(PARALLEL)
     public Object txnContended(Client client) {
-        return client.calls().txn(Requests.create(Requests.key("bench/txn-contended/", client.next()), VALUE));
+        return client.kv().txn(Requests.create(Requests.key("bench/txn-contended/", client.next()), VALUE));
     }
 
     /** Mixes 50 % gets, 30 % puts, 10 % deletes and 10 % ranges of ten keys, over 100 keys. */
@@ -115,10 +107,10 @@ public class KvBenchmark extends Measured {
     public Object mixed(Client client, Filled filled) {
         ByteString key = Requests.key("bench/mixed/", client.random(MIXED_KEYS));
         return switch ((int) (client.next() % 10)) {
-            case 0, 1, 2, 3, 4 -> client.calls().get(key);
-            case 5, 6, 7 -> client.calls().put(key, VALUE);
-            case 8 -> client.calls().delete(key);
-            default -> client.calls().range(TEN_MIXED);
+            case 0, 1, 2, 3, 4 -> client.get(key);
+            case 5, 6, 7 -> client.put(key, VALUE);
+            case 8 -> client.delete(key);
+            default -> client.kv().range(TEN_MIXED);
         };
     }
 
@@ -128,11 +120,11 @@ public class KvBenchmark extends Measured {
     public Object highConcurrency(Client client, Filled filled) {
         ByteString key = Requests.key("bench/shared/", client.random(KEYS));
         return switch ((int) (client.next() % 3)) {
-            case 0 -> client.calls().get(key);
-            case 1 -> client.calls().put(key, VALUE);
+            case 0 -> client.get(key);
+            case 1 -> client.put(key, VALUE);
             default -> {
-                client.calls().delete(key);
-                yield client.calls().put(key, VALUE);
+                client.delete(key);
+                yield client.put(key, VALUE);
             }
         };
     }

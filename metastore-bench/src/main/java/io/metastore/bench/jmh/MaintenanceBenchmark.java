@@ -4,7 +4,6 @@ import static io.metastore.bench.jmh.Requests.KEYS;
 
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.HashKVRequest;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.StatusRequest;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Level;
@@ -22,21 +21,7 @@ public class MaintenanceBenchmark extends Measured {
     public static class Filled {
         @Setup(Level.Trial)
         public void fill(Member member) {
-            Calls calls = new Calls(member.channel(0));
-            for (int i = 0; i < KEYS; i++) {
-                calls.put(Requests.key("bench/hash/", i), Requests.VALUE);
-            }
-        }
-    }
-
-    /** A per-thread stub for the Maintenance service. */
-    @State(Scope.Thread)
-    public static class Maintenance {
-        private MaintenanceGrpc.MaintenanceBlockingStub stub;
-
-        @Setup(Level.Trial)
-        public void connect(Client client) {
-            stub = MaintenanceGrpc.newBlockingStub(client.channel());
+            member.fill(KEYS, Requests.VALUE, "bench/hash/");
         }
     }
 
@@ -54,35 +39,34 @@ public class MaintenanceBenchmark extends Measured {
 
         @Setup(Level.Invocation)
         public void put(Client client) {
-            revision = client.calls()
-                    .put(Requests.key("bench/compact/", client.next() % KEYS), Requests.VALUE)
+            revision = client.put(Requests.key("bench/compact/", client.next() % KEYS), Requests.VALUE)
                     .getHeader()
                     .getRevision();
         }
     }
 
     @Benchmark
-    public Object status(Maintenance maintenance) {
-        return maintenance.stub.status(StatusRequest.getDefaultInstance());
+    public Object status(Client client) {
+        return client.maintenance().status(StatusRequest.getDefaultInstance());
     }
 
     @Benchmark
     @Threads(8)
-    public Object statusParallel(Maintenance maintenance) {
-        return maintenance.stub.status(StatusRequest.getDefaultInstance());
+    public Object statusParallel(Client client) {
+        return client.maintenance().status(StatusRequest.getDefaultInstance());
     }
 
     /** Hashes 1,000 keys. */
     @Benchmark
-    public Object hashKv(Maintenance maintenance, Filled filled) {
-        return maintenance.stub.hashKV(HashKVRequest.getDefaultInstance());
+    public Object hashKv(Client client, Filled filled) {
+        return client.maintenance().hashKV(HashKVRequest.getDefaultInstance());
     }
 
     /** Compacts one revision. The old data is removed in the background. */
     @Benchmark
     @Threads(1)
     public Object compact(Client client, Head head) {
-        return client.calls()
+        return client.kv()
                 .compact(CompactionRequest.newBuilder()
                         .setRevision(head.revision)
                         .build());

@@ -1,7 +1,9 @@
 package io.metastore.bench.jmh;
 
+import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.metastore.api.rpc.KVGrpc;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
@@ -72,6 +74,16 @@ public class Member {
     /** Assigns channels to threads round-robin. */
     ManagedChannel channel(int thread) {
         return channels.get(thread % channels.size());
+    }
+
+    /** Puts keys numbered from 0 under each prefix. */
+    void fill(int keys, ByteString value, String... prefixes) {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel(0));
+        for (int i = 0; i < keys; i++) {
+            for (String prefix : prefixes) {
+                kv.put(Requests.put(Requests.key(prefix, i), value));
+            }
+        }
     }
 
     @TearDown(Level.Trial)

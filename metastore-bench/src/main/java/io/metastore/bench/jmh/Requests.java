@@ -26,6 +26,10 @@ final class Requests {
         return PutRequest.newBuilder().setKey(key).setValue(value).build();
     }
 
+    static RangeRequest get(ByteString key) {
+        return RangeRequest.newBuilder().setKey(key).build();
+    }
+
     /** Selects all keys with a prefix that ends in {@code /}. A limit of 0 means no limit. */
     static RangeRequest directory(String prefix, long limit) {
         String end = prefix.substring(0, prefix.length() - 1) + (char) ('/' + 1);
@@ -45,8 +49,7 @@ final class Requests {
                         .setResult(Compare.CompareResult.EQUAL)
                         .setVersion(0))
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value)))
-                .addFailure(RequestOp.newBuilder()
-                        .setRequestRange(RangeRequest.newBuilder().setKey(key)))
+                .addFailure(RequestOp.newBuilder().setRequestRange(get(key)))
                 .build();
     }
 }

@@ -3,7 +3,6 @@ package io.metastore.bench.jmh;
 import static io.metastore.bench.jmh.Requests.KEYS;
 import static io.metastore.bench.jmh.Requests.VALUE;
 
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.state.Command;
 import java.util.concurrent.ThreadLocalRandom;
@@ -87,9 +86,6 @@ public class StoreBenchmark extends Measured {
     }
 
     private static Object get(Store store, long number) {
-        return store.reads()
-                .range(RangeQuery.fromRequest(RangeRequest.newBuilder()
-                        .setKey(Requests.key("bench/store/", number))
-                        .build()));
+        return store.reads().range(RangeQuery.fromRequest(Requests.get(Requests.key("bench/store/", number))));
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.bench.jmh;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.KVGrpc;
 import java.util.Random;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Level;
@@ -34,20 +35,17 @@ public class ValueSizeBenchmark extends Measured {
                 new Random(7).nextBytes(bytes);
             }
             value = ByteString.copyFrom(bytes);
-            Calls calls = new Calls(member.channel(0));
-            for (int i = 0; i < KEYS; i++) {
-                calls.put(Requests.key("bench/read/", i), value);
-            }
+            member.fill(KEYS, value, "bench/read/");
         }
 
         /** Compacts physically, because the history of large values would fill the memory engine's heap. */
         @TearDown(Level.Iteration)
         public void compact(Member member) {
-            Calls calls = new Calls(member.channel(0));
-            long head = calls.put(Requests.key("bench/head/", 0), ByteString.EMPTY)
+            KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(member.channel(0));
+            long head = kv.put(Requests.put(Requests.key("bench/head/", 0), ByteString.EMPTY))
                     .getHeader()
                     .getRevision();
-            calls.compact(CompactionRequest.newBuilder()
+            kv.compact(CompactionRequest.newBuilder()
                     .setRevision(head)
                     .setPhysical(true)
                     .build());
@@ -57,12 +55,12 @@ public class ValueSizeBenchmark extends Measured {
     /** Each thread overwrites its own 16 keys. */
     @Benchmark
     public Object put(Client client, Value value) {
-        return client.calls().put(client.ownKey("bench/large/", client.next() % KEYS), value.value);
+        return client.put(client.ownKey("bench/large/", client.next() % KEYS), value.value);
     }
 
     /** Performs a linearizable read of one of 16 keys. */
     @Benchmark
     public Object get(Client client, Value value) {
-        return client.calls().get(Requests.key("bench/read/", client.next() % KEYS));
+        return client.get(Requests.key("bench/read/", client.next() % KEYS));
     }
 }

@@ -19,7 +19,7 @@ public class WatchBenchmark extends Measured {
 
         @Setup(Level.Trial)
         public void open(Client client) {
-            call = WatchCall.open(client.channel());
+            call = new WatchCall(client.channel());
         }
 
         @TearDown(Level.Trial)
@@ -37,7 +37,7 @@ public class WatchBenchmark extends Measured {
         @Setup(Level.Trial)
         public void watch(Client client) throws InterruptedException {
             key = client.newKey("bench/standing/");
-            call = WatchCall.open(client.channel());
+            call = new WatchCall(client.channel());
             call.watch(key);
         }
 
@@ -52,7 +52,7 @@ public class WatchBenchmark extends Measured {
     public Object roundTrip(Client client, Stream stream) throws InterruptedException {
         ByteString key = client.newKey("bench/watch/");
         long id = stream.call.watch(key);
-        client.calls().put(key, Requests.VALUE);
+        client.put(key, Requests.VALUE);
         WatchResponse response = stream.call.event();
         stream.call.cancel(id);
         return response;
@@ -61,7 +61,7 @@ public class WatchBenchmark extends Measured {
     /** Puts a key that is watched, and gets the event. */
     @Benchmark
     public Object event(Client client, OpenWatch openWatch) throws InterruptedException {
-        client.calls().put(openWatch.key, Requests.VALUE);
+        client.put(openWatch.key, Requests.VALUE);
         return openWatch.call.event();
     }
 }

@@ -3,45 +3,38 @@ package io.metastore.bench.jmh;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.WatchCancelRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
-import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A watch stream that one thread reuses for many watches, because servers close connections that cancel many streams.
  * Responses are queued until that thread takes them.
  */
-final class WatchCall implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
+final class WatchCall implements StreamObserver<WatchResponse>, AutoCloseable {
     private static final long TIMEOUT_SECONDS = 10;
 
     private final BlockingQueue<Supplier<WatchResponse>> responses = new LinkedBlockingQueue<>();
-    // gRPC sets this field while the stream is being opened.
-    private @Nullable ClientCallStreamObserver<WatchRequest> requests;
+    private final ClientCallStreamObserver<WatchRequest> requests;
 
-    private WatchCall() {}
-
-    static WatchCall open(Channel channel) {
-        WatchCall call = new WatchCall();
-        WatchGrpc.newStub(channel).watch(call);
-        return call;
+    /** Opens the stream. */
+    WatchCall(Channel channel) {
+        requests = (ClientCallStreamObserver<WatchRequest>)
+                WatchGrpc.newStub(channel).watch(this);
     }
 
     /** Creates a watch, waits for the server's confirmation and returns the watch ID. */
     long watch(ByteString key) throws InterruptedException {
-        requests()
-                .onNext(WatchRequest.newBuilder()
-                        .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
-                        .build());
+        requests.onNext(WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
+                .build());
         WatchResponse response = take();
         if (!response.getCreated() || response.getCanceled()) {
             throw new IllegalStateException("no watch created: " + response);
@@ -51,10 +44,9 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
 
     /** Cancels the watch and waits for the server's confirmation. */
     void cancel(long id) throws InterruptedException {
-        requests()
-                .onNext(WatchRequest.newBuilder()
-                        .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
-                        .build());
+        requests.onNext(WatchRequest.newBuilder()
+                .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+                .build());
         WatchResponse response = take();
         if (!response.getCanceled()) {
             throw new IllegalStateException("no watch cancelled: " + response);
@@ -70,22 +62,12 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
         return response;
     }
 
-    private ClientCallStreamObserver<WatchRequest> requests() {
-        return Objects.requireNonNull(requests);
-    }
-
     private WatchResponse take() throws InterruptedException {
         Supplier<WatchResponse> next = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (next == null) {
-            throw new IllegalStateException(
-                    String.format(Locale.ROOT, "no watch response within %d s", TIMEOUT_SECONDS));
+            throw new IllegalStateException("no watch response within " + TIMEOUT_SECONDS + " s");
         }
         return next.get();
-    }
-
-    @Override
-    public void beforeStart(ClientCallStreamObserver<WatchRequest> stream) {
-        requests = stream;
     }
 
     @Override
@@ -110,6 +92,6 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
     /** Cancels the stream, because a half-closed stream keeps receiving events. */
     @Override
     public void close() {
-        requests().cancel("seen enough", null);
+        requests.cancel("seen enough", null);
     }
 }

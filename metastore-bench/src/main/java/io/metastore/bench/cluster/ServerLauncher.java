@@ -58,18 +58,18 @@ public final class ServerLauncher implements AutoCloseable {
 
     /** Starts a single member and waits until it is ready. */
     public ServerProcess startFresh(ServerProgram program) {
-        return startCluster(program, 1).members().get(0);
+        return startCluster(program, 1).get(0);
     }
 
     /** Starts a cluster and waits until all members are ready. */
-    public Cluster startCluster(ServerProgram program, int members) {
+    public List<ServerProcess> startCluster(ServerProgram program, int members) {
         List<Ports> ports = Stream.generate(Ports::free).limit(members).toList();
         // No member becomes ready before a quorum has started.
         List<ServerProcess> all = MemberConfig.initialMembers(ports).stream()
                 .map(config -> startNewMember(program, config))
                 .toList();
         all.forEach(ServerProcess::awaitReady);
-        return new Cluster(all);
+        return all;
     }
 
     /** Restarts a stopped server with the same data and ports. */
@@ -80,9 +80,9 @@ public final class ServerLauncher implements AutoCloseable {
     }
 
     /** Chooses the name and ports of a new member. Add it to the cluster before starting it. */
-    public MemberConfig configureNewMember(Cluster cluster) {
+    public MemberConfig configureNewMember(List<ServerProcess> cluster) {
         return MemberConfig.joining(
-                cluster.members().stream().map(ServerProcess::config).toList(), "late" + started, Ports.free());
+                cluster.stream().map(ServerProcess::config).toList(), "late" + started, Ports.free());
     }
 
     /** Starts a member in a new directory, without waiting for {@link ServerProcess#isReady}. */
@@ -122,41 +122,44 @@ public final class ServerLauncher implements AutoCloseable {
     }
 
     public Loads loads(ServerProcess server, int connections, KeySpace keys, int valueBytes) {
-        return new Loads(
-                LoadTarget.of(client, server.endpoint(), connections, server.pid())
-                        .with(server.access()),
-                keys,
-                valueBytes);
+        return new Loads(target(List.of(server), List.of(server)).withConnections(connections), keys, valueBytes);
     }
 
     /** Returns loads that call the addressed members and sample the CPU and memory of all members. */
-    public Loads loads(Cluster cluster, List<ServerProcess> addressed, KeySpace keys, int valueBytes) {
-        LoadTarget target = new LoadTarget(
+    public Loads loads(List<ServerProcess> cluster, List<ServerProcess> addressed, KeySpace keys, int valueBytes) {
+        return new Loads(target(cluster, addressed), keys, valueBytes);
+    }
+
+    public Loads leaderLoads(List<ServerProcess> cluster, KeySpace keys, int valueBytes) {
+        return loads(cluster, List.of(leaderOf(cluster)), keys, valueBytes);
+    }
+
+    private LoadTarget target(List<ServerProcess> sampled, List<ServerProcess> addressed) {
+        return new LoadTarget(
                 client,
                 addressed.stream().map(ServerProcess::endpoint).toList(),
                 connections,
-                cluster.members().stream().map(ServerProcess::pid).toList(),
+                sampled.stream().map(ServerProcess::pid).toList(),
                 addressed.get(0).access());
-        return new Loads(target, keys, valueBytes);
     }
 
     /** Returns the member that reports itself as leader. */
-    public ServerProcess leaderOf(Cluster cluster) {
+    public ServerProcess leaderOf(List<ServerProcess> cluster) {
         for (int attempt = 0; attempt < LEADER_ATTEMPTS; attempt++) {
-            for (ServerProcess member : cluster.members()) {
+            for (ServerProcess member : cluster) {
                 if (isLeader(member)) {
                     return member;
                 }
             }
             Pause.millis(LEADER_PAUSE_MILLIS);
         }
-        throw new IllegalStateException("no leader in the cluster of "
-                + cluster.members().get(0).program().name());
+        throw new IllegalStateException(
+                "no leader in the cluster of " + cluster.get(0).program().name());
     }
 
     private boolean isLeader(ServerProcess member) {
         try {
-            return new Driver(LoadTarget.of(client, member.endpoint(), 1, 0).with(member.access()))
+            return new Driver(target(List.of(), List.of(member)).withConnections(1))
                     .admin(STATUS_TIMEOUT)
                     .isLeader();
         } catch (IllegalStateException e) {

@@ -1,6 +1,5 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.MemberConfig;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
@@ -55,10 +54,8 @@ record ClusterEventRows(ServerLauncher launcher, CompareOptions options, Report 
     }
 
     private void addMembers(ServerProgram program, DisturbedPuts seen) {
-        Cluster cluster = launcher.startCluster(program, 3);
-        ServerProcess leader = launcher.leaderOf(cluster);
-        Loads loads =
-                launcher.loads(cluster, List.of(leader), new KeySpace("bench/key/", options.scaled(1_000_000)), 1_000);
+        List<ServerProcess> cluster = launcher.startCluster(program, 3);
+        Loads loads = launcher.leaderLoads(cluster, new KeySpace("bench/key/", options.scaled(1_000_000)), 1_000);
         // Small transactions create enough entries for etcd to truncate its log too.
         loads.fill(20, 16, Duration.ofMinutes(30)).orThrow();
         loads.put(options.warmUpWindow(IN_FLIGHT)).orThrow();
@@ -85,9 +82,7 @@ record ClusterEventRows(ServerLauncher launcher, CompareOptions options, Report 
     }
 
     private void expireLeases(String id, ServerProgram program, DisturbedPuts seen) {
-        Cluster cluster = launcher.startCluster(program, 3);
-        ServerProcess leader = launcher.leaderOf(cluster);
-        Loads loads = launcher.loads(cluster, List.of(leader), new KeySpace("bench/key/", 10_000), 256);
+        Loads loads = launcher.leaderLoads(launcher.startCluster(program, 3), new KeySpace("bench/key/", 10_000), 256);
         loads.put(options.warmUpWindow(IN_FLIGHT)).orThrow();
         for (int i = 0; i < options.alternations; i++) {
             long due = System.nanoTime() + TIME_TO_EXPIRY.toNanos();

@@ -3,7 +3,6 @@ package io.metastore.bench.compare;
 import io.metastore.bench.client.AuthTokens;
 import io.metastore.bench.client.EtcdClient;
 import io.metastore.bench.client.http2.Endpoint;
-import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerSetup;
@@ -45,7 +44,7 @@ import java.util.function.BiFunction;
 final class Comparison implements AutoCloseable {
     private static final Duration COMPACT_TIMEOUT = Duration.ofMinutes(2);
 
-    private record Side(ServerSetup setup, Cluster cluster, AuthTokens tokens) {}
+    private record Side(ServerSetup setup, AuthTokens tokens) {}
 
     private final ServerLauncher launcher;
     private final CompareOptions options;
@@ -59,10 +58,8 @@ final class Comparison implements AutoCloseable {
         this.options = options;
         this.dataset = first;
         for (ServerSetup setup : setups) {
-            Cluster cluster = launcher.startCluster(setup.program(), members);
-            sides.put(
-                    ServerUnderTest.leaderOf(cluster, launcher),
-                    new Side(setup, cluster, setup.prepare(loads(cluster, false))));
+            ServerUnderTest server = ServerUnderTest.start(launcher, setup.program(), members);
+            sides.put(server, new Side(setup, setup.prepare(anonymousLoads(server, false))));
         }
         load(first);
     }
@@ -173,10 +170,9 @@ final class Comparison implements AutoCloseable {
     List<String> remarks() {
         List<String> remarks = new ArrayList<>();
         rounds(Duration.ZERO).run(0, server -> {
-            Side side = side(server);
-            side.cluster
-                    .members()
-                    .forEach(member -> side.setup.remark().apply(member).ifPresent(remarks::add));
+            for (ServerProcess member : server.cluster()) {
+                side(server).setup.remark().apply(member).ifPresent(remarks::add);
+            }
         });
         return remarks;
     }
@@ -186,19 +182,19 @@ final class Comparison implements AutoCloseable {
     }
 
     private Loads loads(ServerUnderTest server, boolean allMembers) {
-        return loads(side(server).cluster, allMembers)
-                .withToken(side(server).tokens.user());
+        return anonymousLoads(server, allMembers).withToken(side(server).tokens.user());
     }
 
-    private Loads loads(Cluster cluster, boolean allMembers) {
+    private Loads anonymousLoads(ServerUnderTest server, boolean allMembers) {
+        List<ServerProcess> cluster = server.cluster();
         List<ServerProcess> addressed =
-                allMembers || cluster.members().size() == 1 ? cluster.members() : List.of(launcher.leaderOf(cluster));
+                allMembers || cluster.size() == 1 ? cluster : List.of(launcher.leaderOf(cluster));
         return launcher.loads(
                 cluster, addressed, dataset.keys(), dataset.values().valueBytes());
     }
 
     @Override
     public void close() {
-        sides.values().forEach(side -> side.cluster.members().forEach(launcher::stop));
+        sides.keySet().forEach(server -> server.cluster().forEach(launcher::stop));
     }
 }

@@ -1,6 +1,5 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
@@ -42,17 +41,14 @@ record FailoverRows(ServerLauncher launcher, CompareOptions options, Report repo
     }
 
     private List<Double> gaps(ServerProgram program) {
-        List<ServerProcess> members =
-                new ArrayList<>(launcher.startCluster(program, 3).members());
+        List<ServerProcess> members = new ArrayList<>(launcher.startCluster(program, 3));
         List<Double> seconds = new ArrayList<>();
         for (int i = 0; i < options.alternations; i++) {
-            Cluster cluster = new Cluster(members);
-            ServerProcess leader = launcher.leaderOf(cluster);
-            launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES)
-                    .put(new Window(
-                            IN_FLIGHT,
-                            Duration.ZERO,
-                            i == 0 ? options.warmup(Timing.LONG) : options.window(Timing.LONG)))
+
+            ServerProcess leader = launcher.leaderOf(members);
+            Duration time = i == 0 ? options.warmup(Timing.LONG) : options.window(Timing.LONG);
+            launcher.loads(members, List.of(leader), KEYS, VALUE_BYTES)
+                    .put(new Window(IN_FLIGHT, Duration.ZERO, time))
                     .orThrow();
             members.remove(leader);
             seconds.add(gap(leader, members));

@@ -59,15 +59,14 @@ public final class SmokeCommand extends BenchCommand {
                 Optional.ofNullable(etcd).map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
         TestReport outcome = new TestReport("load-test");
         try (ServerLauncher launcher = new ServerLauncher(servers.workDir, QUOTA_BYTES, 1, List.of(program))) {
-            ServerUnderTest server = ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher);
+            ServerUnderTest server = ServerUnderTest.start(launcher, program, 1);
             for (String workload : WORKLOADS) {
                 String text = run(workload, server, outcome);
                 out.println(text);
                 out.flush();
             }
             if (etcdProgram.isPresent()) {
-                new RateCheck(ServerUnderTest.leaderOf(launcher.startCluster(etcdProgram.get(), 1), launcher), server)
-                        .run(outcome, out);
+                new RateCheck(ServerUnderTest.start(launcher, etcdProgram.get(), 1), server).run(outcome, out);
             }
         } catch (IllegalStateException e) {
             // The server failed to start or has exited.

@@ -1,6 +1,5 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.driver.LoadResult;
@@ -56,9 +55,9 @@ record StartRows(ServerLauncher launcher, CompareOptions options, Report report)
     }
 
     private double throughput(ServerProgram program, Case row) {
-        Cluster cluster = launcher.startCluster(program, row.members());
+
         KeySpace keys = new KeySpace("bench/key/", options.scaled(row.puts()));
-        LoadResult puts = launcher.loads(cluster, List.of(launcher.leaderOf(cluster)), keys, VALUE_BYTES)
+        LoadResult puts = launcher.leaderLoads(launcher.startCluster(program, row.members()), keys, VALUE_BYTES)
                 .fill(1, row.inFlight(), TIMEOUT)
                 .orThrow();
         launcher.killAll();

@@ -107,7 +107,7 @@ record ReportRun(ReportOptions options, ServerLauncher launcher, Recording recor
 
     private List<ServerUnderTest> start(List<ServerProgram> programs, int members) {
         return programs.stream()
-                .map(program -> ServerUnderTest.leaderOf(launcher.startCluster(program, members), launcher))
+                .map(program -> ServerUnderTest.start(launcher, program, members))
                 .toList();
     }
 

@@ -1,12 +1,13 @@
 package io.metastore.bench.runner;
 
 import io.metastore.bench.client.http2.Endpoint;
-import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.GcLog;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.ProcessUsage;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -15,34 +16,35 @@ import org.jspecify.annotations.Nullable;
  * A server being measured; for a cluster, its leader.
  *
  * @param pid 0 if unknown
- * @param cluster null for a server that this tool did not start, which is never suspended
+ * @param cluster empty for a server that this tool did not start, which is never suspended
  * @param process null in the same case
  */
 public record ServerUnderTest(
         String name,
         Endpoint endpoint,
         long pid,
-        @Nullable Cluster cluster,
+        List<ServerProcess> cluster,
         @Nullable ServerProcess process) {
     public static ServerUnderTest running(String name, Endpoint endpoint, long pid) {
-        return new ServerUnderTest(name, endpoint, pid, null, null);
+        return new ServerUnderTest(name, endpoint, pid, List.of(), null);
     }
 
-    public static ServerUnderTest leaderOf(Cluster cluster, ServerLauncher launcher) {
+    /** Starts a cluster. */
+    public static ServerUnderTest start(ServerLauncher launcher, ServerProgram program, int members) {
+        List<ServerProcess> cluster = launcher.startCluster(program, members);
         ServerProcess leader = launcher.leaderOf(cluster);
-        return new ServerUnderTest(leader.program().name(), leader.endpoint(), leader.pid(), cluster, leader);
+        return new ServerUnderTest(program.name(), leader.endpoint(), leader.pid(), cluster, leader);
     }
 
+    /** Suspends a single member. Larger clusters keep running, because their election timeouts would fire on resuming. */
     public void freeze() {
-        if (cluster != null) {
-            cluster.freeze();
+        if (cluster.size() == 1) {
+            cluster.get(0).freeze();
         }
     }
 
     public void thaw() {
-        if (cluster != null) {
-            cluster.thaw();
-        }
+        cluster.forEach(ServerProcess::thaw);
     }
 
     public Optional<GcLog> gcLog() {

@@ -36,8 +36,8 @@ final class CompareOptions {
             description = "extra argument for etcd or the baseline; repeatable")
     List<String> etcdArguments = new ArrayList<>();
 
-    @Option(names = "--json", defaultValue = "compare.json", description = "JSON result file (${DEFAULT-VALUE})")
-    Path json = Path.of("");
+    @Option(names = "--json", description = "JSON result file (${DEFAULT-VALUE})")
+    Path json = Path.of("compare.json");
 
     @Option(names = "--rows", split = ",", description = "row IDs, prefixes, or patterns with * (default: app/,sweep/)")
     List<String> rows = new ArrayList<>();
@@ -45,20 +45,14 @@ final class CompareOptions {
     @Option(names = "--list-rows", description = "print all row IDs, or those that --rows selects, and exit")
     boolean listRows;
 
-    @Option(
-            names = "--connections",
-            defaultValue = "4",
-            description = "connections of our own client (${DEFAULT-VALUE})")
-    int connections;
+    @Option(names = "--connections", description = "connections of our own client (${DEFAULT-VALUE})")
+    int connections = 4;
 
-    @Option(names = "--alternations", defaultValue = "5", description = "pairs of windows per row (${DEFAULT-VALUE})")
-    int alternations;
+    @Option(names = "--alternations", description = "pairs of windows per row (${DEFAULT-VALUE})")
+    int alternations = 5;
 
-    @Option(
-            names = "--starts",
-            defaultValue = "1",
-            description = "times to repeat the throughput rows on new servers (${DEFAULT-VALUE})")
-    int starts;
+    @Option(names = "--starts", description = "times to repeat the throughput rows on new servers (${DEFAULT-VALUE})")
+    int starts = 1;
 
     @Option(
             names = "--window-seconds",
@@ -112,18 +106,14 @@ final class CompareOptions {
             description = "leave the other server running instead of suspending it")
     boolean noFreeze;
 
-    @Option(
-            names = "--quota-backend-bytes",
-            defaultValue = "17179869184",
-            description = "passed to both servers (${DEFAULT-VALUE})")
-    long quotaBytes;
+    @Option(names = "--quota-backend-bytes", description = "passed to both servers (${DEFAULT-VALUE})")
+    long quotaBytes = 16L << 30;
 
     @Option(
             names = "--scale-keys",
             hidden = true,
-            defaultValue = "10000000",
             description = "keys of 100 bytes in the scale rows (${DEFAULT-VALUE})")
-    int scaleKeys;
+    int scaleKeys = 10_000_000;
 
     @Option(
             names = "--snapshot-gigabytes",
@@ -139,11 +129,8 @@ final class CompareOptions {
             description = "data size for defrag-5g, half of it overwritten (${DEFAULT-VALUE})")
     double defragGigabytes;
 
-    @Option(
-            names = "--churn-seconds",
-            defaultValue = "1200",
-            description = "duration of the disk-churn row (${DEFAULT-VALUE})")
-    int churnSeconds;
+    @Option(names = "--churn-seconds", description = "duration of the disk-churn row (${DEFAULT-VALUE})")
+    int churnSeconds = 1_200;
 
     /** Applies {@code --data-scale} to a count. */
     int scaled(int count) {

@@ -20,23 +20,20 @@ public final class LoadOptions {
             description = "host:port of the server, or of several members (${DEFAULT-VALUE})")
     List<String> endpoints = List.of();
 
-    @Option(names = "--connections", defaultValue = "4", description = "connections (${DEFAULT-VALUE})")
-    int connections;
+    @Option(names = "--connections", description = "connections (${DEFAULT-VALUE})")
+    int connections = 4;
 
-    @Option(
-            names = "--in-flight",
-            defaultValue = "50",
-            description = "calls in flight, over all connections (${DEFAULT-VALUE})")
-    int inFlight;
+    @Option(names = "--in-flight", description = "calls in flight, over all connections (${DEFAULT-VALUE})")
+    int inFlight = 50;
 
-    @Option(names = "--value-bytes", defaultValue = "256", description = "value size (${DEFAULT-VALUE})")
-    int valueBytes;
+    @Option(names = "--value-bytes", description = "value size (${DEFAULT-VALUE})")
+    int valueBytes = 256;
 
-    @Option(names = "--keys", defaultValue = "100000", description = "number of keys (${DEFAULT-VALUE})")
-    int keys;
+    @Option(names = "--keys", description = "number of keys (${DEFAULT-VALUE})")
+    int keys = 100_000;
 
-    @Option(names = "--key-prefix", defaultValue = "bench/key/", description = "key prefix (${DEFAULT-VALUE})")
-    String keyPrefix = "";
+    @Option(names = "--key-prefix", description = "key prefix (${DEFAULT-VALUE})")
+    String keyPrefix = "bench/key/";
 
     @Option(names = "--seconds", defaultValue = "10", description = "length of the measurement (${DEFAULT-VALUE})")
     double seconds;

@@ -20,30 +20,25 @@ import picocli.CommandLine.Option;
 public final class CapacityCommand extends DriverCommand {
     private static final int MAX_MEMBERS = 9;
 
-    @Option(names = "--megabytes", defaultValue = "200", description = "data, half of it history (${DEFAULT-VALUE})")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "data, half of it history (${DEFAULT-VALUE})")
+    private int megabytes = 200;
 
     @Option(
             names = "--members",
-            defaultValue = "3",
             description = "members; a single one reboots without load, and is not replaced (${DEFAULT-VALUE})")
-    private int members;
+    private int members = 3;
 
     @Option(
             names = "--nodes",
-            defaultValue = "5000",
             description =
                     "each sends a heartbeat every 10 s, and a pod update and a read every 100 s (${DEFAULT-VALUE})")
-    private int nodes;
+    private int nodes = 5_000;
 
-    @Option(names = "--seconds", defaultValue = "300", description = "duration of the steady step (${DEFAULT-VALUE})")
-    private int seconds;
+    @Option(names = "--seconds", description = "duration of the steady step (${DEFAULT-VALUE})")
+    private int seconds = 300;
 
-    @Option(
-            names = "--compaction-seconds",
-            defaultValue = "60",
-            description = "pause between compactions (${DEFAULT-VALUE})")
-    private int compactionSeconds;
+    @Option(names = "--compaction-seconds", description = "pause between compactions (${DEFAULT-VALUE})")
+    private int compactionSeconds = 60;
 
     @Option(names = "--no-backup", description = "omit the backup and restore, which need the data's size on disk")
     boolean noBackup;
@@ -54,7 +49,6 @@ public final class CapacityCommand extends DriverCommand {
     @Option(
             names = "--cgroup",
             paramLabel = "DIR",
-            defaultValue = "",
             description = "instead, run all members in this cgroup, whose memory limit includes their page cache")
     private String cgroup = "";
 

@@ -21,8 +21,8 @@ public final class CutoverCommand extends DriverCommand {
     @Option(names = "--kube-apiserver", description = "kube-apiserver executable (default: from PATH)")
     private @Nullable Path kubeApiServer;
 
-    @Option(names = "--megabytes", defaultValue = "100", description = "initial data in etcd (${DEFAULT-VALUE})")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "initial data in etcd (${DEFAULT-VALUE})")
+    private int megabytes = 100;
 
     @Override
     int portCount() {

@@ -31,8 +31,8 @@ abstract class DriverCommand extends BenchCommand {
     @Mixin
     private final ServerOptions servers = new ServerOptions();
 
-    @Option(names = "--port", defaultValue = "23800", description = "first loopback port (${DEFAULT-VALUE})")
-    private int port;
+    @Option(names = "--port", description = "first loopback port (${DEFAULT-VALUE})")
+    private int port = 23_800;
 
     @Option(names = "--driver", description = "a prebuilt Go driver, for a machine without Go")
     private @Nullable Path prebuiltDriver;

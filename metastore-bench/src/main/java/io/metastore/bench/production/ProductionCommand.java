@@ -81,38 +81,33 @@ public final class ProductionCommand extends DriverCommand {
             description = "launcher of another MetaStore build to measure too, with the same arguments")
     private @Nullable Path baseline;
 
-    @Option(names = "--objects", defaultValue = "5000", description = "objects to load (${DEFAULT-VALUE})")
-    private int objects;
+    @Option(names = "--objects", description = "objects to load (${DEFAULT-VALUE})")
+    private int objects = 5_000;
 
-    @Option(names = "--size", defaultValue = "6000", description = "bytes per object (${DEFAULT-VALUE})")
-    private int size;
+    @Option(names = "--size", description = "bytes per object (${DEFAULT-VALUE})")
+    private int size = 6_000;
 
     @Option(
             names = "--rate",
-            defaultValue = "100",
             description = "updates and reads per second, each; half beside a heavy client (${DEFAULT-VALUE})")
-    private int rate;
+    private int rate = 100;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "40",
-            description = "duration of the steady and warm phases (${DEFAULT-VALUE})")
-    private int seconds;
+    @Option(names = "--seconds", description = "duration of the steady and warm phases (${DEFAULT-VALUE})")
+    private int seconds = 40;
 
-    @Option(names = "--members", defaultValue = "3", description = "members of each cluster (${DEFAULT-VALUE})")
-    private int members;
+    @Option(names = "--members", description = "members of each cluster (${DEFAULT-VALUE})")
+    private int members = 3;
 
     @Option(
             names = "--leader-changes",
-            defaultValue = "3",
             description = "leader changes in each of the elections phases (${DEFAULT-VALUE})")
-    private int leaderChanges;
+    private int leaderChanges = 3;
 
     @Option(names = "--no-etcd", description = "do not measure etcd")
     private boolean noEtcd;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "new clusters per server (${DEFAULT-VALUE})")
-    private int rounds;
+    @Option(names = "--rounds", description = "new clusters per server (${DEFAULT-VALUE})")
+    private int rounds = 3;
 
     @Option(
             names = "--phases",

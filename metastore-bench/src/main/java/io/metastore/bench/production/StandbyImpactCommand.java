@@ -14,26 +14,23 @@ import picocli.CommandLine.Option;
         description = "Reports etcd's write latency while a standby seeds, verifies and resumes. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class StandbyImpactCommand extends DriverCommand {
-    @Option(names = "--megabytes", defaultValue = "500", description = "initial data in etcd (${DEFAULT-VALUE})")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "initial data in etcd (${DEFAULT-VALUE})")
+    private int megabytes = 500;
 
-    @Option(
-            names = "--backlog",
-            defaultValue = "150000",
-            description = "writes while the standby is down (${DEFAULT-VALUE})")
-    private int backlog;
+    @Option(names = "--backlog", description = "writes while the standby is down (${DEFAULT-VALUE})")
+    private int backlog = 150_000;
 
-    @Option(names = "--rate", defaultValue = "100", description = "measured writes per second (${DEFAULT-VALUE})")
-    private int rate;
+    @Option(names = "--rate", description = "measured writes per second (${DEFAULT-VALUE})")
+    private int rate = 100;
 
-    @Option(names = "--seconds", defaultValue = "15", description = "duration of each baseline (${DEFAULT-VALUE})")
-    private int seconds;
+    @Option(names = "--seconds", description = "duration of each baseline (${DEFAULT-VALUE})")
+    private int seconds = 15;
 
-    @Option(names = "--members", defaultValue = "1", description = "members of the standby (${DEFAULT-VALUE})")
-    private int members;
+    @Option(names = "--members", description = "members of the standby (${DEFAULT-VALUE})")
+    private int members = 1;
 
-    @Option(names = "--source-members", defaultValue = "3", description = "members of etcd (${DEFAULT-VALUE})")
-    private int sourceMembers;
+    @Option(names = "--source-members", description = "members of etcd (${DEFAULT-VALUE})")
+    private int sourceMembers = 3;
 
     @Override
     int portCount() {

@@ -16,26 +16,23 @@ import picocli.CommandLine.Option;
                 + " Needs Go.",
         mixinStandardHelpOptions = true)
 public final class StandbyLagCommand extends DriverCommand {
-    @Option(names = "--rate", defaultValue = "1000", description = "writes per second (${DEFAULT-VALUE})")
-    private int rate;
+    @Option(names = "--rate", description = "writes per second (${DEFAULT-VALUE})")
+    private int rate = 1_000;
 
-    @Option(names = "--seconds", defaultValue = "120", description = "duration of the load (${DEFAULT-VALUE})")
-    private int seconds;
+    @Option(names = "--seconds", description = "duration of the load (${DEFAULT-VALUE})")
+    private int seconds = 120;
 
-    @Option(names = "--megabytes", defaultValue = "100", description = "initial data in etcd (${DEFAULT-VALUE})")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "initial data in etcd (${DEFAULT-VALUE})")
+    private int megabytes = 100;
 
-    @Option(names = "--members", defaultValue = "3", description = "members of the standby (${DEFAULT-VALUE})")
-    private int members;
+    @Option(names = "--members", description = "members of the standby (${DEFAULT-VALUE})")
+    private int members = 3;
 
-    @Option(names = "--source-members", defaultValue = "1", description = "members of etcd (${DEFAULT-VALUE})")
-    private int sourceMembers;
+    @Option(names = "--source-members", description = "members of etcd (${DEFAULT-VALUE})")
+    private int sourceMembers = 1;
 
-    @Option(
-            names = "--memory-mib",
-            defaultValue = "256",
-            description = "memory budget of each standby member (${DEFAULT-VALUE})")
-    private int memoryMib;
+    @Option(names = "--memory-mib", description = "memory budget of each standby member (${DEFAULT-VALUE})")
+    private int memoryMib = 256;
 
     @Override
     int portCount() {

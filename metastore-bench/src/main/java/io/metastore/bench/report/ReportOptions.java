@@ -53,7 +53,7 @@ final class ReportOptions {
     @Nullable
     String endpoint;
 
-    @Option(names = "--server-pid", defaultValue = "0", description = "server process whose CPU and memory to report")
+    @Option(names = "--server-pid", description = "server process whose CPU and memory to report")
     long serverPid;
 
     @Option(
@@ -66,11 +66,8 @@ final class ReportOptions {
     @Option(names = "--resume", description = "keep the rows that an unfinished run saved in --work-dir, if any")
     boolean resume;
 
-    @Option(
-            names = "--out",
-            defaultValue = "docs/performance-report.md",
-            description = "Markdown file; the other files are written next to it (${DEFAULT-VALUE})")
-    Path out = Path.of("");
+    @Option(names = "--out", description = "Markdown file; the other files are written next to it (${DEFAULT-VALUE})")
+    Path out = Path.of("docs/performance-report.md");
 
     @Option(names = "--from", description = "render the report from these recorded figures without measuring")
     @Nullable

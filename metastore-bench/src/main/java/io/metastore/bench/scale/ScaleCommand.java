@@ -40,14 +40,13 @@ public final class ScaleCommand extends BenchCommand {
             description = "keys, values, connections, watchers, leases, revisions (default: all)")
     private List<String> curves = new ArrayList<>();
 
-    @Option(names = "--most", defaultValue = "10000000", description = "largest size (${DEFAULT-VALUE})")
-    private long max;
+    @Option(names = "--most", description = "largest size (${DEFAULT-VALUE})")
+    private long max = 10_000_000;
 
     @Option(
             names = "--curve-seconds",
-            defaultValue = "400",
             description = "time budget per curve; sizes that exceed it are reported as left out (${DEFAULT-VALUE})")
-    private int curveSeconds;
+    private int curveSeconds = 400;
 
     @Option(
             names = "--window-seconds",

@@ -13,24 +13,19 @@ import picocli.CommandLine.Option;
 
 /** Options that all workloads share. The defaults are the parameters that axfor/MetaStore published. */
 final class WorkloadOptions {
-    @Option(
-            names = "--endpoint",
-            defaultValue = "127.0.0.1:2379",
-            description = "host:port of the server (${DEFAULT-VALUE})")
-    String endpoint = "";
+    @Option(names = "--endpoint", description = "host:port of the server (${DEFAULT-VALUE})")
+    String endpoint = "127.0.0.1:2379";
 
     @Option(
             names = "--client",
-            defaultValue = "OWN",
             description = "${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}). Own: a minimal low-overhead client. Jetcd:"
                     + " etcd's Java client, with one blocking thread per worker")
     ClientKind client = ClientKind.OWN;
 
     @Option(
             names = {"--connections", "--conns"},
-            defaultValue = "1",
             description = "connections, or jetcd clients, that the workers share (${DEFAULT-VALUE})")
-    int connections;
+    int connections = 1;
 
     @Option(names = "--workers", description = "number of workers, each with one operation in flight")
     int workers;
@@ -60,24 +55,21 @@ final class WorkloadOptions {
             description = "jetcd warm-up, once per process (${DEFAULT-VALUE})")
     double warmupSeconds;
 
-    @Option(names = "--key-prefix", defaultValue = "", description = "prefix for every key")
+    @Option(names = "--key-prefix", description = "prefix for every key")
     String keyPrefix = "";
 
     @Option(names = "--strict", description = "fail on any error instead of allowing the published error rate")
     boolean strict;
 
-    @Option(names = "--server-pid", defaultValue = "0", description = "server process whose CPU and memory to report")
+    @Option(names = "--server-pid", description = "server process whose CPU and memory to report")
     long serverPid;
 
     @Option(names = "--disk", description = "directory on the server's disk; reports fsync latency and disk writes")
     @Nullable
     Path disk;
 
-    @Option(
-            names = "--disk-flushes",
-            defaultValue = "1000",
-            description = "fsyncs to time before the load (${DEFAULT-VALUE})")
-    int diskFlushes;
+    @Option(names = "--disk-flushes", description = "fsyncs to time before the load (${DEFAULT-VALUE})")
+    int diskFlushes = 1_000;
 
     @Option(names = "--json", description = "JSON result file")
     @Nullable

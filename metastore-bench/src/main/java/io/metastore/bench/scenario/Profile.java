@@ -111,12 +111,6 @@ public record Profile(
             3,
             4);
 
-    public Profile {
-        watchers = List.copyOf(watchers);
-        clients = List.copyOf(clients);
-        valueBytes = List.copyOf(valueBytes);
-    }
-
     /** Scales a published operation count, to at least 1. */
     public int share(int published) {
         return Math.max(1, published * percent / 100);

@@ -22,23 +22,19 @@ final class Compaction {
     /** The revision of the latest put. */
     private long revision;
 
-    private Compaction(Session session, int keys, Duration limit) {
+    Compaction(Session session, int keys, Duration limit) {
         this.session = session;
         this.keys = keys;
         this.limit = limit;
     }
 
     /** A physical compaction responds only after the old revisions are removed. */
-    static WorkloadResult run(Session session, int keys, boolean physical, Duration limit) {
-        Compaction workload = new Compaction(session, keys, limit);
+    WorkloadResult run(boolean physical) {
         List<Phase> phases = List.of(
-                workload.phase("W6 put", keys, workload.puts("value-")),
-                workload.phase("W6 overwrite", keys, workload.puts("updated-value-")),
-                workload.phase(
-                        "W6 compact",
-                        1,
-                        (number, startNanos) -> Call.of(new Request.Compact(workload.revision, physical))),
-                workload.phase("W6 get", Math.max(500, keys / 10), workload.gets()));
+                phase("W6 put", keys, puts("value-")),
+                phase("W6 overwrite", keys, puts("updated-value-")),
+                phase("W6 compact", 1, (number, startNanos) -> Call.of(new Request.Compact(revision, physical))),
+                phase("W6 get", Math.max(500, keys / 10), gets()));
         List<Row> rows = new ArrayList<>();
         Errors errors = new Errors();
         List<String> failures = new ArrayList<>();
@@ -47,21 +43,10 @@ final class Compaction {
             errors.addAll(phase.recorder().errors());
             phase.failures().forEach(failure -> failures.add(phase.name() + ": " + failure));
         }
+        String title = (physical ? "compaction, physical" : "compaction") + ": 1 worker, " + keys + " keys; "
+                + session.conditions(new Plan(1, keys, limit, 0));
         return new WorkloadResult(
-                "W6",
-                String.format(
-                        Locale.ROOT,
-                        "compaction%s: 1 worker, %d keys; %s",
-                        physical ? ", physical" : "",
-                        keys,
-                        session.conditions(new Plan(1, keys, limit, 0))),
-                rows,
-                session.server(),
-                phases.get(0),
-                errors,
-                0,
-                failures,
-                Published.W6);
+                "W6", title, rows, session.server(), phases.get(0), errors, 0, failures, Published.W6);
     }
 
     private Phase phase(String name, long operations, Script script) {

@@ -51,8 +51,7 @@ final class Mixed {
 
     static WorkloadResult run(Session session, Plan plan, Mode mode) {
         if (plan.workers() % 10 != 0 && mode != Mode.RATIO) {
-            throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "workers: %d, not a multiple of 10", plan.workers()));
+            throw new IllegalArgumentException("workers: " + plan.workers() + ", not a multiple of 10");
         }
         if (mode != Mode.RATIO && plan.openLoop()) {
             // Idle workers take the next operation, so under load fixed roles would shift the mix to the fast kinds.

@@ -36,8 +36,7 @@ final class SingleOperation {
     record Keys(int count, boolean shared, int valueBytes) {
         Keys {
             if (count < 0 || count > 10_000_000 || valueBytes < 0 || valueBytes > 16 << 20) {
-                throw new IllegalArgumentException(
-                        String.format(Locale.ROOT, "%d keys of %d bytes", count, valueBytes));
+                throw new IllegalArgumentException(count + " keys of " + valueBytes + " bytes");
             }
         }
     }
@@ -53,7 +52,7 @@ final class SingleOperation {
     private final Keys keys;
     private final byte[] value;
 
-    private SingleOperation(Session session, Operation operation, Keys keys) {
+    SingleOperation(Session session, Operation operation, Keys keys) {
         this.session = session;
         this.operation = operation;
         this.keys = keys;
@@ -61,11 +60,7 @@ final class SingleOperation {
         new SplittableRandom(SEED).nextBytes(value);
     }
 
-    static WorkloadResult run(Session session, Plan plan, Operation operation, Keys keys) {
-        return new SingleOperation(session, operation, keys).run(plan);
-    }
-
-    private WorkloadResult run(Plan plan) {
+    WorkloadResult run(Plan plan) {
         fill(plan);
         Phase phase = session.run("single " + operation, plan, this::script);
         String title = "%s: %s workers, values of %s bytes"

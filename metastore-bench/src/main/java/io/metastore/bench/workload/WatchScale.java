@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
 
@@ -27,8 +26,7 @@ final class WatchScale {
     record Layout(int count, int streams, boolean sharedPrefix) {
         Layout {
             if (count < 1 || count > 1_000_000 || streams < 1 || streams > count) {
-                throw new IllegalArgumentException(
-                        String.format(Locale.ROOT, "%d watchers on %d streams", count, streams));
+                throw new IllegalArgumentException(count + " watchers on " + streams + " streams");
             }
         }
     }
@@ -41,7 +39,7 @@ final class WatchScale {
     private final Layout layout;
     private final EventLedger ledger;
 
-    private WatchScale(Session session, Plan plan, Layout layout) {
+    WatchScale(Session session, Plan plan, Layout layout) {
         if (plan.endsByTime() || plan.operations() > MAX_PUTS) {
             throw new IllegalArgumentException("W4 needs a fixed number of puts, at most " + MAX_PUTS + ": use --ops");
         }
@@ -51,11 +49,7 @@ final class WatchScale {
         this.ledger = new EventLedger((int) plan.operations(), layout.sharedPrefix() ? layout.count() : 1);
     }
 
-    static WorkloadResult run(Session session, Plan plan, Layout layout) {
-        return new WatchScale(session, plan, layout).run();
-    }
-
-    private WorkloadResult run() {
+    WorkloadResult run() {
         WatchSpec prefix = WatchSpec.ofPrefix(session.key("/watch-test/"));
         List<WatchSpec> specs = IntStream.range(0, layout.count())
                 .mapToObj(watcher -> layout.sharedPrefix() ? prefix : WatchSpec.ofKey(key(watcher)))

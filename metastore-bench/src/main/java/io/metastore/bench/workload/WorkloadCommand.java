@@ -73,13 +73,11 @@ public final class WorkloadCommand {
                     boolean sharedPrefix) {
         // With one key per watcher, there must be enough puts to reach every watcher.
         long defaultPuts = sharedPrefix ? 1_000 : Math.max(1_000, watchers);
-        return run(
-                options,
-                session -> WatchScale.run(
-                        session,
-                        options.counted(1, defaultPuts),
-                        new WatchScale.Layout(
-                                watchers, options.client == ClientKind.JETCD ? watchers : streams, sharedPrefix)));
+        return run(options, session -> {
+            Plan plan = options.counted(1, defaultPuts);
+            int streamCount = options.client == ClientKind.JETCD ? watchers : streams;
+            return new WatchScale(session, plan, new WatchScale.Layout(watchers, streamCount, sharedPrefix)).run();
+        });
     }
 
     @Command(name = "W5", description = "transactions: 10 workers each create 1000 keys if absent")
@@ -99,7 +97,7 @@ public final class WorkloadCommand {
             if (plan.endsByTime() || plan.operations() > 10_000_000) {
                 throw new IllegalArgumentException("W6 needs a fixed number of keys, at most 10000000: use --ops");
             }
-            return Compaction.run(session, (int) plan.operations(), physical, plan.time());
+            return new Compaction(session, (int) plan.operations(), plan.time()).run(physical);
         });
     }
 
@@ -121,8 +119,9 @@ public final class WorkloadCommand {
             if (operation == SingleOperation.Operation.LEASE && options.client == ClientKind.JETCD) {
                 throw new IllegalArgumentException("jetcd does not let its caller choose a lease's id");
             }
-            return SingleOperation.run(
-                    session, options.timed(1, 5), operation, new SingleOperation.Keys(keys, sharedKeys, valueBytes));
+            Plan plan = options.timed(1, 5);
+            return new SingleOperation(session, operation, new SingleOperation.Keys(keys, sharedKeys, valueBytes))
+                    .run(plan);
         });
     }
 

@@ -82,35 +82,25 @@ final class WorkloadOptions {
 
     /** Returns the plan of a workload that defaults to a fixed number of operations. */
     Plan counted(int defaultWorkers, long defaultOperations) {
-        checkLength();
-        return seconds > 0 ? timed(defaultWorkers, seconds) : countedPlan(defaultWorkers, defaultOperations);
+        return plan(defaultWorkers, seconds > 0 ? 0 : defaultOperations, 0);
     }
 
     /** Returns the plan of a workload that defaults to a fixed duration. */
     Plan timed(int defaultWorkers, double defaultSeconds) {
-        checkLength();
-        if (operations > 0) {
-            return countedPlan(defaultWorkers, operations);
-        }
-        return new Plan(workersOr(defaultWorkers), 0, Numbers.duration(seconds > 0 ? seconds : defaultSeconds), rate);
+        return plan(defaultWorkers, 0, defaultSeconds);
     }
 
-    private Plan countedPlan(int defaultWorkers, long defaultOperations) {
-        return new Plan(workersOr(defaultWorkers), operations > 0 ? operations : defaultOperations, limit(), rate);
-    }
-
-    Duration limit() {
-        return Numbers.duration(limitSeconds);
-    }
-
-    private int workersOr(int defaultWorkers) {
-        return workers == 0 ? defaultWorkers : workers;
-    }
-
-    private void checkLength() {
+    private Plan plan(int defaultWorkers, long defaultOperations, double defaultSeconds) {
         if (operations < 0 || seconds < 0 || (operations > 0 && seconds > 0)) {
             throw new IllegalArgumentException("give a positive value for either --ops or --seconds");
         }
+        long count = operations > 0 ? operations : defaultOperations;
+        double length = seconds > 0 ? seconds : defaultSeconds;
+        return new Plan(
+                workers == 0 ? defaultWorkers : workers,
+                count,
+                Numbers.duration(count > 0 ? limitSeconds : length),
+                rate);
     }
 
     /** Returns the client's warm-up time. Only jetcd needs one. */

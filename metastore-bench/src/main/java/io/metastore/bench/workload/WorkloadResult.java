@@ -46,12 +46,10 @@ public record WorkloadResult(
     /** Returns the reasons why the workload failed; empty if it passed. */
     List<String> failureReasons() {
         List<String> reasons = new ArrayList<>(failures);
-        long done =
-                rows.stream().limit(1).mapToLong(row -> row.latency().count()).sum();
+        long done = rows.get(0).latency().count();
         double percent = errors.total() == 0 ? 0 : 100.0 * errors.total() / (done + errors.total());
         if (percent > allowedErrorPercent) {
-            reasons.add(String.format(
-                    Locale.ROOT, "%d errors, more than %s %% of the operations", errors.total(), allowedErrorPercent));
+            reasons.add(errors.total() + " errors, more than " + allowedErrorPercent + " % of the operations");
         }
         return reasons;
     }

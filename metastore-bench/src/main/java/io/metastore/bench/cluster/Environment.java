@@ -56,7 +56,9 @@ public final class Environment {
         for (ServerProgram program : launcher.programs()) {
             facts.put(program.name(), program.version());
             ServerProcess server = launcher.startFresh(program);
-            facts.put(program.name() + " command", command(server));
+            facts.put(
+                    program.name() + " command",
+                    program.binary().getFileName() + " " + String.join(" ", program.extraArguments()));
             facts.put(program.name() + " runtime", runtime(server.pid()));
             launcher.stop(server);
         }
@@ -83,22 +85,13 @@ public final class Environment {
         }
         List<String> words = new ArrayList<>();
         words.add("Java " + firstValue(release.toString(), "JAVA_VERSION"));
-        for (String argument : arguments(pid)) {
+        byte[] line = Files.readAllBytes(Path.of("/proc", Long.toString(pid), "cmdline"));
+        for (String argument : new String(line, StandardCharsets.UTF_8).split("\0", -1)) {
             if (argument.startsWith("-X")) {
                 words.add(argument.replaceAll("=/.*/", "="));
             }
         }
         return String.join(" ", words);
-    }
-
-    private static String command(ServerProcess server) {
-        return server.program().binary().getFileName() + " "
-                + String.join(" ", server.program().extraArguments());
-    }
-
-    private static List<String> arguments(long pid) throws IOException {
-        byte[] line = Files.readAllBytes(Path.of("/proc", Long.toString(pid), "cmdline"));
-        return List.of(new String(line, StandardCharsets.UTF_8).split("\0", -1));
     }
 
     private static String firstValue(String file, String key) throws IOException {

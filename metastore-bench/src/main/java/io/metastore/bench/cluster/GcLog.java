@@ -5,8 +5,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
 
 /**
  * GC pauses parsed from the output of a JVM with {@code -Xlog:gc} or a Go program with {@code GODEBUG=gctrace=1}. Go's
@@ -31,18 +34,11 @@ public record GcLog(long pauses, double totalMillis, double longestMillis) {
     }
 
     static GcLog parse(String log) {
-        long pauses = 0;
-        double total = 0;
-        double longest = 0;
-        for (String line : log.lines().toList()) {
-            double[] stops = stops(line);
-            pauses += stops.length == 0 ? 0 : 1;
-            for (double millis : stops) {
-                total += millis;
-                longest = Math.max(longest, millis);
-            }
-        }
-        return new GcLog(pauses, total, longest);
+        List<double[]> pauses =
+                log.lines().map(GcLog::stops).filter(stops -> stops.length > 0).toList();
+        DoubleSummaryStatistics millis =
+                pauses.stream().flatMapToDouble(DoubleStream::of).summaryStatistics();
+        return new GcLog(pauses.size(), millis.getSum(), Math.max(0, millis.getMax()));
     }
 
     private static double[] stops(String line) {

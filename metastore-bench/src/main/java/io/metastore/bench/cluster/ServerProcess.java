@@ -14,7 +14,6 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -196,14 +195,8 @@ public final class ServerProcess implements AutoCloseable {
             if (!ToolRun.of(SIGNAL_TIMEOUT, List.of("kill", signal, Long.toString(pid())))
                     .succeeded()) {
                 String state = process.isAlive() ? "is alive" : "exited with " + process.exitValue();
-                throw new IllegalStateException(String.format(
-                        Locale.ROOT,
-                        "kill %s failed, %s %d %s; last output: %s",
-                        signal,
-                        program.name(),
-                        pid(),
-                        state,
-                        tail()));
+                throw new IllegalStateException("kill %s failed, %s %s %s; last output: %s"
+                        .formatted(signal, program.name(), pid(), state, tail()));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -218,13 +211,8 @@ public final class ServerProcess implements AutoCloseable {
         if (process.isAlive()) {
             thaw();
         } else if (!stopRequested) {
-            ServerLauncher.progress(String.format(
-                    Locale.ROOT,
-                    "%s %d exited unexpectedly with %d; last output: %s",
-                    program.name(),
-                    pid(),
-                    process.exitValue(),
-                    tail()));
+            ServerLauncher.progress("%s %s exited unexpectedly with %s; last output: %s"
+                    .formatted(program.name(), pid(), process.exitValue(), tail()));
         }
         stopRequested = true;
         process.destroy();

@@ -89,7 +89,7 @@ record MaintenanceRows(ServerLauncher launcher, CompareOptions options, Report r
     private void putDuring(Loads loads, Sample sample, Runnable call) {
         LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG)))
                 .orThrow();
-        CompletableFuture<Void> callResult = CompletableFuture.runAsync(call, MaintenanceRows::onThread);
+        CompletableFuture<Void> callResult = CompletableFuture.runAsync(call);
         // Errors are counted, because a blocked server rejects puts.
         LoadResult meanwhile = loads.putWhile(() -> !callResult.isDone(), POLL_INTERVAL, IN_FLIGHT);
         RowGroup.join(callResult);
@@ -102,11 +102,5 @@ record MaintenanceRows(ServerLauncher launcher, CompareOptions options, Report r
                 "longest time without a successful put, ms",
                 meanwhile.more().get(LoadResult.LONGEST_STALL) instanceof Number millis ? millis.doubleValue() : 0);
         sample.put(FAILED, (double) meanwhile.errors());
-    }
-
-    private static void onThread(Runnable task) {
-        Thread thread = new Thread(task, "long-call");
-        thread.setDaemon(true);
-        thread.start();
     }
 }

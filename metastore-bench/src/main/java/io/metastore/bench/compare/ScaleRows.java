@@ -33,10 +33,8 @@ record ScaleRows(ServerLauncher launcher, CompareOptions options, Report report)
     private static final int RESTARTS = 3;
     private static final int SETTLE_SECONDS = 10;
 
-    private static final String PUT_SHARE =
-            String.format(Locale.ROOT, "put throughput against that at %d keys", FEW_KEYS);
-    private static final String GET_SHARE =
-            String.format(Locale.ROOT, "get throughput against that at %d keys", FEW_KEYS);
+    private static final String PUT_SHARE = "put throughput against that at " + FEW_KEYS + " keys";
+    private static final String GET_SHARE = "get throughput against that at " + FEW_KEYS + " keys";
     private static final String RESIDENT = "resident after puts and gets, MiB";
     private static final String RESTART_READY = "restart to ready line, s";
     private static final String RESTART_GET = "restart to first linearizable get, s";

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -28,17 +27,13 @@ final class TestReport {
     }
 
     String summary() {
-        return String.format(Locale.ROOT, "%s: %d passed, %d failed", suite, cases.size() - failed(), failed());
+        return "%s: %s passed, %s failed".formatted(suite, cases.size() - failed(), failed());
     }
 
     void write(Path file) throws IOException {
         StringBuilder xml = new StringBuilder("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-        xml.append(String.format(
-                Locale.ROOT,
-                "<testsuite name=\"%s\" tests=\"%d\" errors=\"0\" skipped=\"0\" failures=\"%d\">\n",
-                escape(suite),
-                cases.size(),
-                failed()));
+        xml.append("<testsuite name=\"%s\" tests=\"%s\" errors=\"0\" skipped=\"0\" failures=\"%s\">\n"
+                .formatted(escape(suite), cases.size(), failed()));
         cases.forEach((name, failure) -> {
             xml.append("  <testcase classname=\"%s\" name=\"%s\"".formatted(escape(suite), escape(name)));
             xml.append(failure.isEmpty() ? "/>\n" : "><failure>" + escape(failure) + "</failure></testcase>\n");

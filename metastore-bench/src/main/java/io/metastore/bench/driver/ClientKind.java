@@ -1,6 +1,5 @@
 package io.metastore.bench.driver;
 
-import java.util.Locale;
 
 /** The available clients. */
 public enum ClientKind {
@@ -17,6 +16,6 @@ public enum ClientKind {
 
     /** Describes a connection count. */
     public String count(int connections) {
-        return String.format(Locale.ROOT, "%d %s%s", connections, label, connections == 1 ? "" : "s");
+        return connections + " " + label + (connections == 1 ? "" : "s");
     }
 }

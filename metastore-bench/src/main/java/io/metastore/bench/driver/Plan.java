@@ -2,7 +2,6 @@ package io.metastore.bench.driver;
 
 import io.metastore.bench.measure.Numbers;
 import java.time.Duration;
-import java.util.Locale;
 
 /**
  * The concurrency and length of a run.
@@ -17,12 +16,8 @@ public record Plan(int workers, long operationsPerWorker, Duration time, double 
     public Plan {
         Numbers.requireRange("workers", workers, 1, 1_000_000);
         if (operationsPerWorker < 0 || operationsPerWorker > MAX_OPERATIONS / workers) {
-            throw new IllegalArgumentException(String.format(
-                    Locale.ROOT,
-                    "operations: %d for each of %d workers, at most %d in all",
-                    operationsPerWorker,
-                    workers,
-                    MAX_OPERATIONS));
+            throw new IllegalArgumentException("operations: %s for each of %s workers, at most %s in all"
+                    .formatted(operationsPerWorker, workers, MAX_OPERATIONS));
         }
         if (time.isZero() || time.isNegative()) {
             throw new IllegalArgumentException("duration out of range, in seconds: " + time.toMillis() / 1e3);

@@ -8,16 +8,11 @@ public record WatchPlan(int watchers, int prefixes, int streams, int valueBytes)
 
     public WatchPlan {
         if (watchers < 1 || prefixes < 1 || streams < 1 || streams > watchers || watchers % prefixes != 0) {
-            throw new IllegalArgumentException(String.format(
-                    Locale.ROOT,
-                    "%d watchers on %d prefixes over %d streams: watchers must be a multiple of prefixes, and streams must not exceed watchers",
-                    watchers,
-                    prefixes,
-                    streams));
+            throw new IllegalArgumentException(watchers + " watchers on " + prefixes + " prefixes over " + streams
+                    + " streams: watchers must be a multiple of prefixes, and streams must not exceed watchers");
         }
         if (valueBytes < Long.BYTES) {
-            throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "a watched value needs at least %d bytes", Long.BYTES));
+            throw new IllegalArgumentException("a watched value needs at least " + Long.BYTES + " bytes");
         }
     }
 
@@ -25,11 +20,7 @@ public record WatchPlan(int watchers, int prefixes, int streams, int valueBytes)
         return watchers / prefixes;
     }
 
-    String prefix(int number) {
-        return String.format(Locale.ROOT, "bench/watch/%06d/", number % prefixes);
-    }
-
     KeySpace keys(int number) {
-        return new KeySpace(prefix(number), KEYS_PER_PREFIX);
+        return new KeySpace(String.format(Locale.ROOT, "bench/watch/%06d/", number % prefixes), KEYS_PER_PREFIX);
     }
 }

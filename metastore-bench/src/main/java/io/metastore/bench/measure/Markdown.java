@@ -1,5 +1,8 @@
 package io.metastore.bench.measure;
 
+import static java.util.stream.Collectors.joining;
+
+import java.util.Collections;
 import java.util.List;
 
 /** Markdown tables and lists. */
@@ -7,17 +10,12 @@ public final class Markdown {
     private Markdown() {}
 
     public static String table(List<String> columns, List<List<String>> rows) {
-        StringBuilder out = new StringBuilder();
-        line(out, columns);
-        line(out, columns.stream().map(column -> "---").toList());
-        rows.forEach(row -> line(out, row));
-        return out.toString();
+        String header = line(columns) + line(Collections.nCopies(columns.size(), "---"));
+        return header + rows.stream().map(Markdown::line).collect(joining());
     }
 
-    private static void line(StringBuilder out, List<String> cells) {
-        out.append('|');
-        cells.forEach(text -> out.append(' ').append(cell(text)).append(" |"));
-        out.append('\n');
+    private static String line(List<String> cells) {
+        return cells.stream().map(Markdown::cell).collect(joining(" | ", "| ", " |\n"));
     }
 
     /** Escapes the pipes and line breaks of an error message, which would end a table cell. */
@@ -26,8 +24,6 @@ public final class Markdown {
     }
 
     public static String list(List<String> items) {
-        StringBuilder out = new StringBuilder();
-        items.forEach(item -> out.append("- ").append(item).append('\n'));
-        return out.toString();
+        return items.stream().map(item -> "- " + item + "\n").collect(joining());
     }
 }

@@ -54,12 +54,7 @@ final class Agreement {
         return Markdown.table(
                         List.of("row", "ratio before", "ratio now", "difference"),
                         pairs.stream().map(Pair::cells).toList())
-                + String.format(
-                        Locale.ROOT,
-                        "\n%d of %d ratios are within %d %%\n",
-                        withinTolerance,
-                        pairs.size(),
-                        TOLERANCE_PERCENT)
+                + "\n%s of %s ratios are within %s %%\n".formatted(withinTolerance, pairs.size(), TOLERANCE_PERCENT)
                 + (unmatched.isEmpty() ? "" : "In one run only: " + String.join(", ", unmatched.keySet()) + "\n");
     }
 }

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -34,7 +33,7 @@ final class MicroBenchmarks {
     private MicroBenchmarks() {}
 
     static List<String> arguments(Profile profile, Path result) {
-        String seconds = String.format(Locale.ROOT, "%ss", Math.max(1, Math.round(profile.jmhSeconds())));
+        String seconds = Math.max(1, Math.round(profile.jmhSeconds())) + "s";
         return List.of(
                 "(" + String.join("|", BENCHMARKS.values().stream().sorted().toList()) + ")$",
                 "-f",

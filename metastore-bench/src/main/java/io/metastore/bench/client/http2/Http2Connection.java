@@ -7,7 +7,6 @@ import io.netty.util.collection.IntObjectHashMap;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -199,11 +198,8 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
             }
             case Frames.GOAWAY -> {
                 int lastId = Frames.uint32(bytes, offset) & 0x7fffffff;
-                lost = String.format(
-                        Locale.ROOT,
-                        "GOAWAY, error code %d %s",
-                        Frames.uint32(bytes, offset + 4),
-                        new String(bytes, offset + 8, length - 8, StandardCharsets.UTF_8));
+                String reason = new String(bytes, offset + 8, length - 8, StandardCharsets.UTF_8);
+                lost = "GOAWAY, error code " + Frames.uint32(bytes, offset + 4) + " " + reason;
                 endStreamsAbove(lastId, lost);
             }
             case Frames.PUSH_PROMISE -> throw new Http2Exception("PUSH_PROMISE, although push is off");

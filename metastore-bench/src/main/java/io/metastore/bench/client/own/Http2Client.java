@@ -7,7 +7,6 @@ import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Http2Connection;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /** Our own gRPC client. It spreads callers and watch streams evenly over its connections. */
 public final class Http2Client extends EventLoopClient {
@@ -25,11 +24,9 @@ public final class Http2Client extends EventLoopClient {
         long perConnection = (workers + connections.size() - 1L) / connections.size();
         for (Http2Connection connection : connections) {
             if (perConnection > connection.maxConcurrentStreams()) {
-                throw new IllegalArgumentException(String.format(
-                        Locale.ROOT,
-                        "the server allows %d calls on a connection, not %d: use more connections",
-                        connection.maxConcurrentStreams(),
-                        perConnection));
+                throw new IllegalArgumentException(
+                        "the server allows %s calls on a connection, not %s: use more connections"
+                                .formatted(connection.maxConcurrentStreams(), perConnection));
             }
         }
         while (callers.size() < workers) {

@@ -24,7 +24,7 @@ public interface EtcdClient extends AutoCloseable {
     List<Caller> callers(int workers);
 
     /** Sends buffered requests. Call it in the serial context. */
-    void flush();
+    default void flush() {}
 
     /**
      * Starts creating watchers and returns the action that cancels them. Call both outside the serial context.

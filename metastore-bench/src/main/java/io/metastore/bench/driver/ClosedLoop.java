@@ -1,17 +1,7 @@
 package io.metastore.bench.driver;
 
 /** Starts each worker's next operation as soon as its previous one completes, up to a limit. */
-final class ClosedLoop implements Pace {
-    private final WorkerPool pool;
-    private final long operationsPerWorker;
-
-    ClosedLoop(WorkerPool pool, long operationsPerWorker) {
-        this.pool = pool;
-        this.operationsPerWorker = operationsPerWorker;
-    }
-
-    @Override
-    public void start(long nowNanos) {}
+record ClosedLoop(WorkerPool pool, long operationsPerWorker) implements Pace {
 
     @Override
     public void free(Worker worker, long nowNanos) {
@@ -21,12 +11,4 @@ final class ClosedLoop implements Pace {
             pool.workerDone();
         }
     }
-
-    @Override
-    public long overdue() {
-        return 0;
-    }
-
-    @Override
-    public void stop() {}
 }

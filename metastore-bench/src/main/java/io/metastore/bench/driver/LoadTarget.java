@@ -63,7 +63,7 @@ public record LoadTarget(
     public EtcdClient connect(int windowBytes) {
         List<Http2Connection> connections = new ArrayList<>();
         for (int i = 0; i < connectionCount; i++) {
-            connections.addAll(loop.connect(endpoints.get(i % endpoints.size()), access, 1, windowBytes));
+            connections.add(loop.connect(endpoints.get(i % endpoints.size()), access, windowBytes));
         }
         return new Http2Client(loop, connections);
     }

@@ -95,14 +95,10 @@ public final class ByteSink {
         varint(value);
     }
 
-    public void bytesField(int field, byte[] source, int offset, int length) {
-        varint(((long) field << 3) | 2);
-        varint(length);
-        put(source, offset, length);
-    }
-
     public void bytesField(int field, byte[] source) {
-        bytesField(field, source, 0, source.length);
+        varint(((long) field << 3) | 2);
+        varint(source.length);
+        put(source);
     }
 
     /** Starts a nested message and returns the position to pass to {@link #endMessage}. */

@@ -16,8 +16,6 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -41,14 +39,10 @@ public final class ClientEventLoop implements AutoCloseable {
         loop = group.next();
     }
 
-    /** Opens connections, and returns once the server's settings are known on each. */
-    public List<Http2Connection> connect(Endpoint endpoint, Access access, int count, int windowBytes) {
-        List<Http2Connection> connections = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            Http2Connection connection = new Http2Connection(endpoint.toString(), access, windowBytes);
-            connections.add(open(endpoint, access, connection, connection.ready()));
-        }
-        return connections;
+    /** Opens a connection, and returns once the server's settings are known. */
+    public Http2Connection connect(Endpoint endpoint, Access access, int windowBytes) {
+        Http2Connection connection = new Http2Connection(endpoint.toString(), access, windowBytes);
+        return open(endpoint, access, connection, connection.ready());
     }
 
     /**
@@ -94,10 +88,6 @@ public final class ClientEventLoop implements AutoCloseable {
     /** Runs the task on the event loop after a delay. */
     public void schedule(Runnable task, long delayNanos) {
         var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
-    }
-
-    public void close(List<Http2Connection> connections) {
-        run(() -> connections.forEach(Http2Connection::close));
     }
 
     @Override

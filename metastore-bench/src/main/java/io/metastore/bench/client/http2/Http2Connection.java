@@ -115,7 +115,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    void close() {
+    public void close() {
         ChannelHandlerContext ctx = context;
         if (ctx != null) {
             var unused = ctx.close();

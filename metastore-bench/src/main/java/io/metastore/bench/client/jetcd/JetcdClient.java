@@ -100,9 +100,6 @@ public final class JetcdClient implements EtcdClient {
     }
 
     @Override
-    public void flush() {}
-
-    @Override
     public Runnable watch(List<WatchSpec> watchers, int streams, WatchListener listener) {
         AtomicBoolean canceled = new AtomicBoolean();
         Executor untilCanceled = callback -> run(() -> {

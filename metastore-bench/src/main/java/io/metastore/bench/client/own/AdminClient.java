@@ -9,17 +9,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
 /** The administrative RPCs that set up a benchmark. Every method blocks and throws if its call fails. */
-public final class AdminClient {
+public record AdminClient(Function<Request, Response> blockingCall) {
     private static final String ROOT = "root";
     private static final String USER = "bench";
     private static final String PASSWORD = "benchmark";
     private static final int READWRITE = 2;
-
-    private final Function<Request, Response> blockingCall;
-
-    public AdminClient(Function<Request, Response> blockingCall) {
-        this.blockingCall = blockingCall;
-    }
 
     public boolean isLeader() {
         ProtoCursor status = call("Maintenance/Status", strings());

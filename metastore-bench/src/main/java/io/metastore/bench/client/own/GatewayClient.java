@@ -44,9 +44,6 @@ public final class GatewayClient extends EventLoopClient {
     }
 
     @Override
-    public void flush() {}
-
-    @Override
     public Runnable watch(List<WatchSpec> watchers, int streams, WatchListener listener) {
         throw new UnsupportedOperationException("the gateway client only sends puts");
     }

@@ -62,6 +62,6 @@ public final class Http2Client extends EventLoopClient {
 
     @Override
     public void close() {
-        loop.close(connections);
+        run(() -> connections.forEach(Http2Connection::close));
     }
 }

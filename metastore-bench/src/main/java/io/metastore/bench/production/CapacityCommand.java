@@ -53,11 +53,6 @@ public final class CapacityCommand extends DriverCommand {
     private String cgroup = "";
 
     @Override
-    int portCount() {
-        return 2 * Math.max(0, Math.min(members, MAX_MEMBERS)); // measure rejects other values
-    }
-
-    @Override
     int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 1, 1_000_000);
         requireRange("--nodes", nodes, 1, 100_000);
@@ -66,6 +61,7 @@ public final class CapacityCommand extends DriverCommand {
         if (members != 1 && (members < 3 || members > MAX_MEMBERS)) {
             throw new IllegalArgumentException("--members must be 1, or 3 to " + MAX_MEMBERS + ", not " + members);
         }
+        requirePorts(2 * members);
         if (hasEtcdOption()) {
             throw new IllegalArgumentException("capacity measures only MetaStore, so it takes no --etcd");
         }

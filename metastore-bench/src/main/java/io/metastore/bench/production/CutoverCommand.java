@@ -25,12 +25,8 @@ public final class CutoverCommand extends DriverCommand {
     private int megabytes = 100;
 
     @Override
-    int portCount() {
-        return 14;
-    }
-
-    @Override
     int measure(PrintWriter out) throws IOException {
+        requirePorts(14);
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
         runOnce(

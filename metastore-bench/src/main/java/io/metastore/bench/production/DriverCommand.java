@@ -40,18 +40,20 @@ abstract class DriverCommand extends BenchCommand {
     /** Returns the exit code. */
     abstract int measure(PrintWriter out) throws IOException;
 
-    /** Returns the number of consecutive ports that the driver opens. */
-    abstract int portCount();
-
     @Override
     protected final int run(PrintWriter out) {
         try {
-            requireRange("--port", port, 1, 65_536 - portCount());
+
             return measure(out);
         } catch (IOException e) {
             log("FAILED: " + e);
             return 1;
         }
+    }
+
+    /** Checks that {@code --port} leaves room for the consecutive ports that the driver opens. */
+    void requirePorts(int count) {
+        requireRange("--port", port, 1, 65_536 - count);
     }
 
     boolean hasEtcdOption() {

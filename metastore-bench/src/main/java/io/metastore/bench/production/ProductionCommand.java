@@ -124,16 +124,12 @@ public final class ProductionCommand extends DriverCommand {
     @Option(names = "--short", description = "a functional check with a tenth of the data and durations")
     private boolean shortForm;
 
-    @Override
-    int portCount() {
-        return 2 * Math.max(0, Math.min(members, MAX_MEMBERS)); // checkOptions rejects other values
-    }
-
     private void checkOptions() {
         if (rounds < 1) {
             throw new IllegalArgumentException("--rounds must be at least 1, not " + rounds);
         }
         requireRange("--members", members, 3, MAX_MEMBERS);
+        requirePorts(2 * members);
         requireRange("--leader-changes", leaderChanges, 1, 10_000);
         requireRange("--objects", objects, 1, 10_000_000);
         requireRange("--size", size, 1, 1 << 20);

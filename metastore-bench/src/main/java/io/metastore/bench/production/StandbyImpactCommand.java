@@ -33,11 +33,6 @@ public final class StandbyImpactCommand extends DriverCommand {
     private int sourceMembers = 3;
 
     @Override
-    int portCount() {
-        return 2 * (members + sourceMembers);
-    }
-
-    @Override
     int measure(PrintWriter out) throws IOException {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         requireRange("--backlog", backlog, 1, 1_000_000);
@@ -45,6 +40,7 @@ public final class StandbyImpactCommand extends DriverCommand {
         requireRange("--seconds", seconds, 1, 600);
         requireRange("--members", members, 1, 7);
         requireRange("--source-members", sourceMembers, 1, 7);
+        requirePorts(2 * (members + sourceMembers));
         runOnce(out, metastore(), List.of(etcd(), metastore()), "--etcd=" + etcd().binary());
         return 0;
     }

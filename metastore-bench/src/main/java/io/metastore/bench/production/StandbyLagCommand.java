@@ -35,17 +35,13 @@ public final class StandbyLagCommand extends DriverCommand {
     private int memoryMib = 256;
 
     @Override
-    int portCount() {
-        return 2 * (members + sourceMembers);
-    }
-
-    @Override
     int measure(PrintWriter out) throws IOException {
         requireRange("--rate", rate, 1, 100_000);
         requireRange("--seconds", seconds, 1, 3600);
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         requireRange("--members", members, 1, 7);
         requireRange("--source-members", sourceMembers, 1, 7);
+        requirePorts(2 * (members + sourceMembers));
         requireRange("--memory-mib", memoryMib, 256, 1 << 20);
         ServerProgram standby = metastore().with("--memory-budget=" + ((long) memoryMib << 20));
         runOnce(out, standby, List.of(etcd(), standby), "--etcd=" + etcd().binary());

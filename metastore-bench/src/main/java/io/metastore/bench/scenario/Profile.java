@@ -32,84 +32,38 @@ public record Profile(
         int forks,
         double jmhSeconds) {
 
-    private static final List<Integer> VALUE_BYTES = List.of(100, 1_024, 10_240, 102_400, 1_048_576);
-
     /** A functional check that takes a few seconds. Its figures are meaningless. */
-    public static final Profile MOMENT = new Profile(
-            "moment",
-            1,
-            1,
-            1,
-            1,
-            0,
-            0.1,
-            0.5,
-            0.1,
-            0.1,
-            0.05,
-            1,
-            List.of(10),
-            List.of(1, 8),
-            List.of(100, 10_240),
-            0,
-            0);
+    public static final Profile MOMENT = ofColumn(0);
 
-    public static final Profile QUICK = new Profile(
-            "quick",
-            2,
-            1,
-            2,
-            1,
-            0,
-            10,
-            8,
-            2,
-            2,
-            0.5,
-            100,
-            List.of(100, 1_000, 10_000),
-            List.of(1, 10, 50, 256, 1_000),
-            VALUE_BYTES,
-            1,
-            1);
+    public static final Profile QUICK = ofColumn(1);
+    public static final Profile STANDARD = ofColumn(2);
+    public static final Profile FULL = ofColumn(3);
 
-    public static final Profile STANDARD = new Profile(
-            "standard",
-            5,
-            3,
-            3,
-            1,
-            0,
-            30,
-            30,
-            20,
-            1.5,
-            0.5,
-            100,
-            List.of(100, 1_000, 10_000),
-            List.of(1, 50, 256, 1_000),
-            VALUE_BYTES,
-            1,
-            1);
-
-    public static final Profile FULL = new Profile(
-            "full",
-            5,
-            5,
-            5,
-            5,
-            120,
-            30,
-            300,
-            20,
-            20,
-            4,
-            100,
-            List.of(100, 1_000, 10_000),
-            List.of(1, 4, 10, 50, 100, 256, 1_000),
-            VALUE_BYTES,
-            3,
-            4);
+    private static Profile ofColumn(int column) {
+        List<List<Integer>> clients = List.of(
+                List.of(1, 8),
+                List.of(1, 10, 50, 256, 1_000),
+                List.of(1, 50, 256, 1_000),
+                List.of(1, 4, 10, 50, 100, 256, 1_000));
+        return new Profile(
+                /* name= */ List.of("moment", "quick", "standard", "full").get(column),
+                /* rounds= */ List.of(1, 2, 5, 5).get(column),
+                /* curveRounds= */ List.of(1, 1, 3, 5).get(column),
+                /* longRounds= */ List.of(1, 2, 3, 5).get(column),
+                /* variantRounds= */ List.of(1, 1, 1, 5).get(column),
+                /* repeatSeconds= */ List.of(0, 0, 0, 120).get(column),
+                /* warmupSeconds= */ List.of(0.1, 10.0, 30.0, 30.0).get(column),
+                /* sustainedSeconds= */ List.of(0.5, 8.0, 30.0, 300.0).get(column),
+                /* mixedSeconds= */ List.of(0.1, 2.0, 20.0, 20.0).get(column),
+                /* jetcdSeconds= */ List.of(0.1, 2.0, 1.5, 20.0).get(column),
+                /* singleSeconds= */ List.of(0.05, 0.5, 0.5, 4.0).get(column),
+                /* percent= */ List.of(1, 100, 100, 100).get(column),
+                /* watchers= */ column == 0 ? List.of(10) : List.of(100, 1_000, 10_000),
+                /* clients= */ clients.get(column),
+                /* valueBytes= */ column == 0 ? List.of(100, 10_240) : List.of(100, 1_024, 10_240, 102_400, 1_048_576),
+                /* forks= */ List.of(0, 1, 1, 3).get(column),
+                /* jmhSeconds= */ List.of(0.0, 1.0, 1.0, 4.0).get(column));
+    }
 
     /** Scales a published operation count, to at least 1. */
     public int share(int published) {

@@ -1,6 +1,5 @@
 package io.metastore.bench.cluster;
 
-import io.metastore.bench.client.http2.Access;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -78,15 +77,5 @@ public record ServerCertificate(Path certificate, Path key) {
                 file,
                 "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(kind, text, kind),
                 StandardCharsets.US_ASCII);
-    }
-
-    /** Returns the server flags that select this certificate. */
-    List<String> flags() {
-        return List.of("--cert-file=" + certificate, "--key-file=" + key);
-    }
-
-    /** Returns client settings that trust this certificate. */
-    public Access access() {
-        return Access.trusting(certificate);
     }
 }

@@ -91,17 +91,16 @@ public final class ServerLauncher implements AutoCloseable {
     }
 
     private ServerProcess launch(ServerProgram program, Path serverDir, MemberConfig config) {
-        ServerProcess server;
         synchronized (running) {
             checkOpen();
             try {
-                server = new ServerProcess(program, serverDir, config, quotaBytes);
+                ServerProcess server = new ServerProcess(program, serverDir, config, quotaBytes);
+                running.add(server);
+                return server;
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            running.add(server);
         }
-        return server;
     }
 
     public void stop(ServerProcess server) {
@@ -140,7 +139,7 @@ public final class ServerLauncher implements AutoCloseable {
                 addressed.stream().map(ServerProcess::endpoint).toList(),
                 connections,
                 sampled.stream().map(ServerProcess::pid).toList(),
-                addressed.get(0).access());
+                addressed.get(0).program().access());
     }
 
     /** Returns the member that reports itself as leader. */

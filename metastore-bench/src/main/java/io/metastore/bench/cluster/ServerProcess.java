@@ -1,6 +1,5 @@
 package io.metastore.bench.cluster;
 
-import io.metastore.bench.client.http2.Access;
 import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.measure.DirectorySize;
 import java.io.BufferedReader;
@@ -27,7 +26,7 @@ public final class ServerProcess implements AutoCloseable {
     private final ServerProgram program;
     private final Process process;
     private final Endpoint endpoint;
-    private final Access access;
+
     private final Path dir;
     private final MemberConfig config;
     private final Path log;
@@ -46,9 +45,9 @@ public final class ServerProcess implements AutoCloseable {
         log = dir.resolve("server.log");
         endpoint = new Endpoint("127.0.0.1", config.ports().client());
         String peer = config.ports().peerUrl();
-        ServerCertificate certificate = program.certificate();
-        String url = (certificate == null ? "http://" : "https://") + endpoint;
-        access = certificate == null ? Access.PLAIN : certificate.access();
+
+        String url = (program.access().tls() == null ? "http://" : "https://") + endpoint;
+
         List<String> command = new ArrayList<>(List.of(
                 program.binary().toString(),
                 "--name=" + config.name(),
@@ -62,9 +61,7 @@ public final class ServerProcess implements AutoCloseable {
         if (config.joins()) {
             command.add("--initial-cluster-state=existing");
         }
-        if (certificate != null) {
-            command.addAll(certificate.flags());
-        }
+
         command.addAll(program.extraArguments());
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         // A member without a start-up cache would train one after five minutes, in the middle of a measurement.
@@ -151,11 +148,6 @@ public final class ServerProcess implements AutoCloseable {
 
     public Endpoint endpoint() {
         return endpoint;
-    }
-
-    /** Returns the client settings for this server. */
-    public Access access() {
-        return access;
     }
 
     /** Returns the GC pauses across all restarts, if GC logging is enabled. */

@@ -1,5 +1,6 @@
 package io.metastore.bench.cluster;
 
+import io.metastore.bench.client.http2.Access;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,14 +20,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name its name in reports
  * @param environment additional environment variables
- * @param certificate its TLS certificate, or null for plaintext
+ * @param access the client settings, which select TLS or plaintext
  */
 public record ServerProgram(
-        String name,
-        Path binary,
-        List<String> extraArguments,
-        Map<String, String> environment,
-        @Nullable ServerCertificate certificate) {
+        String name, Path binary, List<String> extraArguments, Map<String, String> environment, Access access) {
     /** The paths of the built server, relative to the project root and to a module. */
     public static final List<Path> BUILT = List.of(
             Path.of("metastore-server", "target", "metastore", "bin", "metastore"),
@@ -44,30 +41,28 @@ public record ServerProgram(
     }
 
     public ServerProgram(String name, Path binary, List<String> extraArguments) {
-        this(name, binary, extraArguments, Map.of(), null);
+        this(name, binary, extraArguments, Map.of(), Access.PLAIN);
     }
 
     /** Enables GC logging for both Go and Java; see {@link GcLog}. */
     public ServerProgram withGcLogging() {
-        String javaOptions = System.getenv().getOrDefault(JAVA_OPTIONS, "");
-        return new ServerProgram(
-                name,
-                binary,
-                extraArguments,
-                Map.of("GODEBUG", "gctrace=1", JAVA_OPTIONS, (javaOptions + " -Xlog:gc").trim()),
-                certificate);
+        String javaOptions = System.getenv().getOrDefault(JAVA_OPTIONS, "") + " -Xlog:gc";
+        Map<String, String> logging = Map.of("GODEBUG", "gctrace=1", JAVA_OPTIONS, javaOptions.trim());
+        return new ServerProgram(name, binary, extraArguments, logging, access);
     }
 
     /** Adds arguments. */
     public ServerProgram with(String... arguments) {
         List<String> all = new ArrayList<>(extraArguments);
         all.addAll(List.of(arguments));
-        return new ServerProgram(name, binary, all, environment, certificate);
+        return new ServerProgram(name, binary, all, environment, access);
     }
 
     /** Enables TLS for clients. */
-    public ServerProgram over(ServerCertificate serverCertificate) {
-        return new ServerProgram(name, binary, extraArguments, environment, serverCertificate);
+    public ServerProgram over(ServerCertificate tls) {
+        List<String> all = new ArrayList<>(List.of("--cert-file=" + tls.certificate(), "--key-file=" + tls.key()));
+        all.addAll(extraArguments);
+        return new ServerProgram(name, binary, all, environment, Access.trusting(tls.certificate()));
     }
 
     /** Uses the given executable, or {@linkplain #find searches} for one if it is null. */

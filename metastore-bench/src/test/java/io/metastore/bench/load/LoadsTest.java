@@ -87,7 +87,7 @@ class LoadsTest {
         ServerCertificate certificate = ServerCertificate.make(dir);
         try (FakeEtcd etcd = new FakeEtcd(
                 certificate.certificate().toFile(), certificate.key().toFile())) {
-            Loads loads = loads(etcd.endpoint(), certificate.access());
+            Loads loads = loads(etcd.endpoint(), Access.trusting(certificate.certificate()));
 
             assertThat(loads.fill(10, 4, TIMEOUT).operations()).isEqualTo(50);
             LoadResult gets = loads.get(SHORT);

@@ -66,16 +66,7 @@ record ChurnRows(ServerLauncher launcher, CompareOptions options, Report report)
         for (int key = 0; key < SMALL_KEYS.count(); key++) {
             rest.add(Request.put(SMALL_KEYS.key(key), SMALL_VALUES.random()));
         }
-        loads.write(
-                        hotPuts + 1,
-                        1,
-                        1,
-                        TIMEOUT,
-                        i -> i < hotPuts
-                                ? Request.put(
-                                        HOT_KEYS.key(i % HOT_KEYS.count()),
-                                        loads.values().random())
-                                : Request.batch(rest))
+        loads.write(hotPuts + 1, 1, 1, TIMEOUT, i -> i < hotPuts ? loads.overwrite(i) : Request.batch(rest))
                 .orThrow();
     }
 }

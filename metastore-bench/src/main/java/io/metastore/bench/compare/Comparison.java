@@ -7,7 +7,6 @@ import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerSetup;
 import io.metastore.bench.driver.ClientKind;
-import io.metastore.bench.driver.Driver;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.driver.LoadTarget;
 import io.metastore.bench.driver.Pause;
@@ -73,8 +72,8 @@ final class Comparison implements AutoCloseable {
         dataset = next;
         rounds(Duration.ZERO).run(0, server -> {
             Loads loads = loads(server, false);
-            try (EtcdClient client = loads.driver().target().connect(ClientKind.OWN)) {
-                next.writer().accept(loads.through(new Driver(loads.driver().target(), client)));
+            try (EtcdClient client = loads.target().connect(ClientKind.OWN)) {
+                next.writer().accept(loads.through(client));
             }
         });
     }
@@ -93,14 +92,11 @@ final class Comparison implements AutoCloseable {
         BiFunction<ServerUnderTest, Window, LoadResult> run = (server, window) -> {
             Loads loads = loads(server, scenario.traits().contains(Scenario.Trait.ALL_MEMBERS));
             // An application shares one jetcd client among its threads.
-            LoadTarget target = loads.driver()
-                    .target()
-                    .withConnections(scenario.client() == ClientKind.JETCD ? 1 : options.connections);
+            LoadTarget target =
+                    loads.target().withConnections(scenario.client() == ClientKind.JETCD ? 1 : options.connections);
             EtcdClient client =
                     clients.computeIfAbsent(target.endpoints(), unused -> target.connect(scenario.client()));
-            return scenario.load()
-                    .run(loads.through(new Driver(target, client)), window)
-                    .orThrow();
+            return scenario.load().run(loads.through(client), window).orThrow();
         };
         try {
             warmUp(scenario, run);

@@ -1,6 +1,5 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.client.Request;
 import io.metastore.bench.client.ResponseCheck;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
@@ -116,14 +115,7 @@ record FootprintRows(ServerLauncher launcher, CompareOptions options, Report rep
     }
 
     private static void overwrite(Loads loads, int puts, int inFlight) {
-        loads.write(
-                        puts,
-                        1,
-                        inFlight,
-                        TIMEOUT,
-                        i -> Request.put(
-                                KEYS.key(i % KEYS.count()), loads.values().random()))
-                .orThrow();
+        loads.write(puts, 1, inFlight, TIMEOUT, loads::overwrite).orThrow();
     }
 
     private static double resident(ServerProcess server) {

@@ -98,9 +98,7 @@ record MaintenanceRows(ServerLauncher launcher, CompareOptions options, Report r
         DisturbedPuts.putP99(sample, before, meanwhile);
         sample.put("longest put before, ms", before.latency().maxMicros() / 1e3);
         sample.put("longest put meanwhile, ms", meanwhile.latency().maxMicros() / 1e3);
-        sample.put(
-                "longest time without a successful put, ms",
-                meanwhile.more().get(LoadResult.LONGEST_STALL) instanceof Number millis ? millis.doubleValue() : 0);
+        sample.put("longest time without a successful put, ms", meanwhile.detail(LoadResult.LONGEST_STALL));
         sample.put(FAILED, (double) meanwhile.errors());
     }
 }

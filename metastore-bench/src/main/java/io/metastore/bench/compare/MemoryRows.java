@@ -50,15 +50,11 @@ record MemoryRows(ServerLauncher launcher, CompareOptions options, Report report
                 LoadResult stream = loads.stream(Duration.ZERO).orThrow();
                 Sample sample = new Sample(i);
                 sample.put("MB/s", stream.megabytesPerSecond());
-                sample.put(GROWTH, (bytes(stream, "rss_most_bytes") - bytes(stream, "rss_before_bytes")) / 1048576);
+                sample.put(GROWTH, (stream.detail("rss_most_bytes") - stream.detail("rss_before_bytes")) / 1048576);
                 samples.add(program.name(), sample.figures());
             }
             launcher.stop(server);
         }
         report.add(id, samples, Map.of(GROWTH, Goal.atMost(64)));
-    }
-
-    private static double bytes(LoadResult result, String key) {
-        return result.more().get(key) instanceof Number number ? number.doubleValue() : Double.NaN;
     }
 }

@@ -1,6 +1,7 @@
 package io.metastore.bench.driver;
 
 import io.metastore.bench.measure.CpuSample;
+import io.metastore.bench.measure.Json;
 import io.metastore.bench.measure.Latency;
 import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.ProcessUsage;
@@ -38,6 +39,18 @@ public record LoadResult(
 
     public LoadResult {
         errorTexts = Map.copyOf(errorTexts);
+    }
+
+    /** Counts one operation for each latency. */
+    public static LoadResult of(
+            String name, Latency latency, long bytes, Errors errors, CpuSample.Use cpu, ProcessUsage.Memory memory) {
+        return new LoadResult(
+                name, latency.count(), bytes, errors.total(), errors.byText(), latency, cpu, memory, Map.of());
+    }
+
+    /** Returns a number from {@link #more}, or NaN. */
+    public double detail(String key) {
+        return Json.number(more, key);
     }
 
     /** Returns this result, or throws an IllegalStateException if it has errors. */

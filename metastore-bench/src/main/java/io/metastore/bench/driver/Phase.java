@@ -23,17 +23,13 @@ public record Phase(
 
     /** Summarizes the run. Each failure counts as one error. */
     public LoadResult toResult(ProcessUsage.Memory serverMemory) {
-        Errors errors = recorder.errors();
-        return new LoadResult(
+        return LoadResult.of(
                         name,
-                        recorder.operations(),
-                        recorder.responseBytes(),
-                        errors.total(),
-                        errors.byText(),
                         recorder.operationLatency(),
+                        recorder.responseBytes(),
+                        recorder.errors(),
                         cpu,
-                        serverMemory,
-                        Map.of())
+                        serverMemory)
                 .withFailures(failures);
     }
 }

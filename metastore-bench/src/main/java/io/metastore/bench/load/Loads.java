@@ -46,15 +46,16 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
 
     /** Returns the same loads with an auth token on every call; empty means none. */
     public Loads withToken(String token) {
-        return through(new Driver(target().with(target().access().withToken(token))));
+        return new Loads(new Driver(target().with(target().access().withToken(token))), keys, values);
     }
 
     public Loads withLoop(ClientEventLoop other) {
-        return through(new Driver(target().withLoop(other)));
+        return new Loads(new Driver(target().withLoop(other)), keys, values);
     }
 
-    public Loads through(Driver other) {
-        return new Loads(other, keys, values);
+    /** Returns the same loads on an open client, which the caller owns. */
+    public Loads through(EtcdClient client) {
+        return new Loads(new Driver(target(), client), keys, values);
     }
 
     public LeaseLoads leases() {
@@ -78,7 +79,7 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
 
     public LoadResult gatewayPut(Window window) {
         try (EtcdClient gateway = target().connectGateway()) {
-            return through(new Driver(target(), gateway)).measure("gateway-put", window, this::randomPut);
+            return through(gateway).measure("gateway-put", window, this::randomPut);
         }
     }
 
@@ -243,14 +244,8 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
 
     /** Compacts physically to the current revision. */
     public LoadResult compact(Duration timeout) {
-        return driver.runOnce(
-                "compact",
-                timeout,
-                new Call(
-                        Request.get(new byte[] {'x'}),
-                        ResponseCheck.ANY,
-                        response ->
-                                response.revision > 1 ? Call.of(new Request.Compact(response.revision, true)) : null));
+        Call.Continuation toHead = head -> head.revision > 1 ? Call.of(new Request.Compact(head.revision, true)) : null;
+        return driver.runOnce("compact", timeout, new Call(Request.get(new byte[] {'x'}), ResponseCheck.ANY, toHead));
     }
 
     /** Like {@link #compact}, but accepts a store that is already compacted and throws on any other error. */
@@ -281,6 +276,16 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
         return driver.measure(name, window, worker -> (number, startNanos) -> operations.get());
     }
 
+    /** Repeats one request, with a new check for each response. */
+    public LoadResult repeat(String name, Window window, Request request, Supplier<ResponseCheck> check) {
+        return measure(name, window, () -> Call.of(request, check.get()));
+    }
+
+    /** Returns a put of a random value. Key numbers wrap around. */
+    public Request overwrite(int number) {
+        return Request.put(keys.key(number % keys.count()), values.random());
+    }
+
     private Call randomPut() {
         return Call.of(Request.put(keys.key(random(keys.count())), values.random()));
     }
@@ -294,7 +299,7 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
         return ThreadLocalRandom.current().nextInt(bound);
     }
 
-    private LoadTarget target() {
+    public LoadTarget target() {
         return driver.target();
     }
 }

@@ -63,6 +63,11 @@ public final class Json {
         return value instanceof List<?> list ? list.stream().map(Json::asMap) : Stream.empty();
     }
 
+    /** Returns NaN if the object has no such number. */
+    public static double number(Map<String, Object> object, String name) {
+        return object.get(name) instanceof Number number ? number.doubleValue() : Double.NaN;
+    }
+
     private static JsonElement rounded(double value) {
         return Double.isFinite(value)
                 ? new JsonPrimitive(BigDecimal.valueOf(value).setScale(4, RoundingMode.HALF_UP))

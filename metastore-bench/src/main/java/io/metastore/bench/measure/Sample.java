@@ -19,6 +19,6 @@ public record Sample(int round, Map<String, Object> figures) {
 
     /** Returns NaN if the figure was not measured. */
     public double number(String name) {
-        return figures.get(name) instanceof Number number ? number.doubleValue() : Double.NaN;
+        return Json.number(figures, name);
     }
 }

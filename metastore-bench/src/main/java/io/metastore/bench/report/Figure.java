@@ -29,7 +29,7 @@ record Figure(String formula) {
                 .filter(fields -> colon < 0 || term.substring(0, colon).equals(fields.get("name")))
                 .limit(1);
         return Stream.concat(row, Stream.of(Json.asMap(run.figures().get("details")), run.figures()))
-                .mapToDouble(fields -> new Sample(0, fields).number(term.substring(colon + 1)))
+                .mapToDouble(fields -> Json.number(fields, term.substring(colon + 1)))
                 .filter(Double::isFinite)
                 .findFirst()
                 .orElse(Double.NaN);

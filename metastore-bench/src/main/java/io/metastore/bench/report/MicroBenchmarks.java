@@ -3,7 +3,6 @@ package io.metastore.bench.report;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ToolRun;
 import io.metastore.bench.measure.Json;
-import io.metastore.bench.measure.Sample;
 import io.metastore.bench.scenario.Profile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -110,7 +109,7 @@ final class MicroBenchmarks {
                 .filter(result -> String.valueOf(result.get("benchmark")).endsWith("." + BENCHMARKS.get(row)))
                 .map(result ->
                         Json.asMap(Json.asMap(result.get("secondaryMetrics")).get(name)))
-                .map(metric -> new Sample(0, metric).number("score"))
+                .map(metric -> Json.number(metric, "score"))
                 .filter(Double::isFinite)
                 .findFirst();
     }

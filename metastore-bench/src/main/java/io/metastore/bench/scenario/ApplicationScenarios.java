@@ -37,12 +37,8 @@ final class ApplicationScenarios {
             Dataset.putAll(loads, 1);
             Dataset.deleteIf(loads, key -> true);
         });
-        all.addAll(both(
-                "lock",
-                releasedLocks,
-                Timing.APPLICATION,
-                4,
-                (loads, window) -> loads.measure("lock", window, new LockSessions("/mutex")::next)));
+        Scenario.Load lock = (loads, window) -> loads.measure("lock", window, new LockSessions("/mutex")::next);
+        all.addAll(both("lock", releasedLocks, Timing.APPLICATION, 4, lock));
         return all;
     }
 
@@ -74,9 +70,8 @@ final class ApplicationScenarios {
         AtomicLong newest = new AtomicLong();
         return loads.measure("put", window, () -> {
             long before = newest.get();
-            byte[] key = loads.keys()
-                    .key(ThreadLocalRandom.current().nextInt(loads.keys().count()));
-            return Call.of(Request.put(key, loads.values().random()), response -> {
+            int key = ThreadLocalRandom.current().nextInt(loads.keys().count());
+            return Call.of(loads.overwrite(key), response -> {
                 newest.accumulateAndGet(response.revision, Math::max);
                 return response.revision > before ? null : "the revision did not increase";
             });
@@ -89,17 +84,11 @@ final class ApplicationScenarios {
                 Dataset.putAll(loads, version);
             }
         });
-        return both(
-                "list-rewritten",
-                services,
-                Timing.APPLICATION,
-                4,
-                (loads, window) -> loads.measure(
-                        "list",
-                        window,
-                        () -> Call.of(
-                                loads.keys().all().withLimit(500),
-                                ExpectedKeys.consecutive(loads, 0, SERVICES, rewrites))));
+        Scenario.Load list = (loads, window) -> {
+            Request page = loads.keys().all().withLimit(500);
+            return loads.repeat("list", window, page, () -> ExpectedKeys.consecutive(loads, 0, SERVICES, rewrites));
+        };
+        return both("list-rewritten", services, Timing.APPLICATION, 4, list);
     }
 
     private static List<Scenario> queue(int consumed) {
@@ -109,12 +98,8 @@ final class ApplicationScenarios {
         };
         Scenario.Load head = (loads, window) -> {
             Request first = loads.keys().all().withLimit(1).with(Request.RangeOption.SORT_BY_KEY);
-            return loads.measure(
-                    "queue-head",
-                    window,
-                    () -> Call.of(
-                            first,
-                            ExpectedKeys.consecutive(loads, consumed, 1, 1).outOf(PENDING_ITEMS)));
+            return loads.repeat("queue-head", window, first, () -> ExpectedKeys.consecutive(loads, consumed, 1, 1)
+                    .outOf(PENDING_ITEMS));
         };
         int items = consumed + PENDING_ITEMS;
         List<Scenario> all = new ArrayList<>(
@@ -133,12 +118,9 @@ final class ApplicationScenarios {
 
     private static LoadResult stream(Loads loads, Window window) {
         Request.Range all = loads.keys().all();
-        return loads.measure(
-                "stream",
-                window,
-                () -> Call.of(
-                        new Request.RangeStream(all.key(), all.end()),
-                        ExpectedKeys.consecutive(loads, 0, loads.keys().count(), 1)));
+        Request stream = new Request.RangeStream(all.key(), all.end());
+        int keys = loads.keys().count();
+        return loads.repeat("stream", window, stream, () -> ExpectedKeys.consecutive(loads, 0, keys, 1));
     }
 
     private static List<Scenario> both(String name, Dataset dataset, Timing timing, int inFlight, Scenario.Load load) {

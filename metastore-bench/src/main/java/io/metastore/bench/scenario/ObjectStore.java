@@ -65,12 +65,8 @@ record ObjectStore(int perNamespace) {
 
     LoadResult listKeys(Loads loads, Window window) {
         Request keys = loads.keys().all().with(Request.RangeOption.KEYS_ONLY);
-        return loads.measure(
-                "list",
-                window,
-                () -> Call.of(
-                        keys,
-                        ExpectedKeys.consecutive(loads, 0, objects(), VERSIONS).withoutValues()));
+        return loads.repeat("list", window, keys, () -> ExpectedKeys.consecutive(loads, 0, objects(), VERSIONS)
+                .withoutValues());
     }
 
     /** Watches one namespace from the old revision until all its updates have arrived. */
@@ -85,12 +81,9 @@ record ObjectStore(int perNamespace) {
         // Each event yields two key-values: the previous version and the new one.
         IntUnaryOperator keyAt = i -> first + i / 2 % perNamespace;
         IntUnaryOperator versionAt = i -> 1 + i / 2 / perNamespace + i % 2;
-        return loads.measure(
-                "watch-resume",
-                window,
-                () -> Call.of(
-                        new Request.Replay(watch, events),
-                        new ExpectedKeys(loads, 2 * events, keyAt, versionAt).outOf(events)));
+        Request replay = new Request.Replay(watch, events);
+        return loads.repeat("watch-resume", window, replay, () -> new ExpectedKeys(loads, 2 * events, keyAt, versionAt)
+                .outOf(events));
     }
 
     /** Reads and swaps random objects under a prev_kv watch. A window lasts until its last event has arrived. */

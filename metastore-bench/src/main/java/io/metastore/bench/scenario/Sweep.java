@@ -129,8 +129,7 @@ record Sweep(State state, int valueBytes, int live, int depth) {
 
     private LoadResult revision(Loads loads, Window window) {
         Request old = loads.keys().all().atRevision(Dataset.markedRevision(loads));
-        return loads.measure(
-                "range", window, () -> Call.of(old, new ExpectedKeys(loads, live, this::key, i -> markedVersion())));
+        return loads.repeat("range", window, old, () -> new ExpectedKeys(loads, live, this::key, i -> markedVersion()));
     }
 
     /** Measures a guard that holds for every key, after checking that one that holds for only the first page fails. */

@@ -56,7 +56,7 @@ public record WorkloadScenario(String id, String arguments, int rounds) {
     Scenario toScenario() {
         Dataset dataset = Dataset.of(KEY_ROOT, 1, 0, loads -> erase(loads.driver()));
         return Scenario.of("report/" + id, id, dataset, Timing.BULK, 1, (loads, window) -> {
-            LoadTarget target = loads.driver().target();
+            LoadTarget target = loads.target();
             return run(target.endpoint(), target.serverPids().get(0)).orThrow().summary(target.memory());
         });
     }

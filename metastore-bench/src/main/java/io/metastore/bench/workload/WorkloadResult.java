@@ -78,16 +78,7 @@ public record WorkloadResult(
         Row row = rows.get(0);
         long count = row.latency().count();
         CpuSample.Use cpu = phase.cpu().withNanos((long) (count * 1e9 / row.perSecond()));
-        return new LoadResult(
-                id,
-                count,
-                phase.recorder().responseBytes(),
-                errors.total(),
-                errors.byText(),
-                row.latency(),
-                cpu,
-                serverMemory,
-                Map.of());
+        return LoadResult.of(id, row.latency(), phase.recorder().responseBytes(), errors, cpu, serverMemory);
     }
 
     public Map<String, Object> toMap() {

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,18 +54,18 @@ public final class SmokeCommand extends BenchCommand {
     @Override
     protected int run(PrintWriter out) throws IOException {
         ServerProgram program = servers.metastore();
-        Optional<ServerProgram> etcdProgram =
-                Optional.ofNullable(etcd).map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
+        ServerProgram baseline = etcd == null ? null : new ServerProgram("etcd", etcd.toAbsolutePath(), List.of());
         TestReport outcome = new TestReport("load-test");
         try (ServerLauncher launcher = new ServerLauncher(servers.workDir, QUOTA_BYTES, 1, List.of(program))) {
             ServerUnderTest server = ServerUnderTest.start(launcher, program, 1);
             for (String workload : WORKLOADS) {
-                String text = run(workload, server, outcome);
-                out.println(text);
+                WorkloadRun run = WorkloadScenario.of(workload).run(server.endpoint(), server.pid(), "--strict");
+                outcome.add(workload, run.exitCode() == 0 ? null : run.text());
+                out.println(run.text());
                 out.flush();
             }
-            if (etcdProgram.isPresent()) {
-                new RateCheck(ServerUnderTest.start(launcher, etcdProgram.get(), 1), server).run(outcome, out);
+            if (baseline != null) {
+                new RateCheck(ServerUnderTest.start(launcher, baseline, 1), server).run(outcome, out);
             }
         } catch (IllegalStateException e) {
             // The server failed to start or has exited.
@@ -77,11 +76,5 @@ public final class SmokeCommand extends BenchCommand {
         }
         out.println(outcome.summary());
         return outcome.failed() == 0 ? 0 : 1;
-    }
-
-    private static String run(String workload, ServerUnderTest server, TestReport outcome) {
-        WorkloadRun run = WorkloadScenario.of(workload).run(server.endpoint(), server.pid(), "--strict");
-        outcome.add(workload, run.exitCode() == 0 ? null : run.text());
-        return run.text();
     }
 }

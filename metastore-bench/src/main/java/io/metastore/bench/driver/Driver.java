@@ -37,13 +37,14 @@ public record Driver(LoadTarget target, @Nullable EtcdClient client) {
     public LoadResult measure(String name, Window window, IntFunction<Script> script) {
         List<Script> scripts =
                 IntStream.range(0, window.inFlight()).mapToObj(script).toList();
-        return withClient(open -> window.measure(plan -> run(name, new WorkerPool(target, open, plan), scripts)));
+        return withClient(open -> window.measure(plan -> new WorkerPool(target, open, plan).measure(name, scripts)));
     }
 
     /** Runs a script that all workers share until it has no more operations. */
     public LoadResult runToEnd(String name, int workers, Duration timeout, Script script) {
         Plan plan = Plan.untilDone(workers, timeout);
-        return withClient(open -> run(name, new WorkerPool(target, open, plan), Collections.nCopies(workers, script)));
+        return withClient(
+                open -> new WorkerPool(target, open, plan).measure(name, Collections.nCopies(workers, script)));
     }
 
     /** Runs a single operation. */
@@ -71,9 +72,5 @@ public record Driver(LoadTarget target, @Nullable EtcdClient client) {
 
     public AdminClient admin(Duration timeout) {
         return new AdminClient(request -> call(request, timeout));
-    }
-
-    public LoadResult run(String name, WorkerPool pool, List<Script> scripts) {
-        return pool.run(name, scripts).toResult(target.memory());
     }
 }

@@ -66,6 +66,11 @@ public final class WorkerPool {
         return this;
     }
 
+    /** Runs the scripts and summarizes the run. */
+    public LoadResult measure(String name, List<Script> scripts) {
+        return run(name, scripts).toResult(target.memory());
+    }
+
     public Phase run(String name, List<Script> scripts) {
         List<Caller> callers = client.callers(plan.workers());
         if (progress != null) {

@@ -122,7 +122,7 @@ public final class LoadCommand {
     private int run(LoadOptions options, Function<Loads, LoadResult> load) {
         PrintWriter out = spec.commandLine().getOut();
         try (LoadTarget target = options.target()) {
-            Loads loads = options.loads(target);
+            Loads loads = new Loads(target, new KeySpace(options.keyPrefix, options.keys), options.valueBytes);
             if (options.fill) {
                 LoadResult filled = loads.fill(100, FILL_IN_FLIGHT, FILL_TIMEOUT);
                 if (filled.errors() > 0) {

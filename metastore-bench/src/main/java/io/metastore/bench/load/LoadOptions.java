@@ -63,10 +63,6 @@ public final class LoadOptions {
                 Access.PLAIN);
     }
 
-    Loads loads(LoadTarget target) {
-        return new Loads(target, new KeySpace(keyPrefix, keys), valueBytes);
-    }
-
     Window plan() {
         return new Window(inFlight, Numbers.duration(warmupSeconds), window());
     }

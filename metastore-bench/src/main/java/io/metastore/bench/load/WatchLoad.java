@@ -52,8 +52,7 @@ final class WatchLoad {
                     });
                     return new WorkerPool(target, writer, plan)
                             .draining(() -> watchers.awaitEvents(ledger::missing))
-                            .run("watch", scripts)
-                            .toResult(target.memory());
+                            .measure("watch", scripts);
                 });
             }
             return result(puts, ledger, watchers.counts()).withFailures(watchers.failures());

@@ -8,7 +8,6 @@ import io.metastore.bench.scenario.Profile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -64,7 +63,7 @@ public final class ReportCommand extends BenchCommand {
         }
         Profile profile = options.profile();
         try (ServerLauncher launcher = new ServerLauncher(options.servers.workDir, QUOTA_BYTES, 4, programs)) {
-            Map<String, Object> environment = new LinkedHashMap<>(Environment.describe(launcher));
+            Map<String, Object> environment = Environment.describe(launcher);
             for (ServerProgram program : programs) {
                 if (program.name().equals(Recording.OURS)) {
                     environment.put("release", program.release().orElse("unknown release"));

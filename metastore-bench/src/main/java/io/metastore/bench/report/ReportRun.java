@@ -3,11 +3,17 @@ package io.metastore.bench.report;
 import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.load.KeySpace;
+import io.metastore.bench.measure.Sample;
+import io.metastore.bench.runner.Rounds;
 import io.metastore.bench.runner.ServerUnderTest;
+import io.metastore.bench.runner.StartProbe;
 import io.metastore.bench.scenario.Profile;
 import io.metastore.bench.scenario.ReportScenarios;
 import io.metastore.bench.scenario.WorkloadScenario;
+import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,12 +22,16 @@ import java.util.function.Consumer;
 /** Measures the selected rows that the recording lacks, part by part. Each part has its own servers. */
 record ReportRun(ReportOptions options, ServerLauncher launcher, Recording recording, Checkpoint checkpoint) {
     private static final String ONE_MEMBER = "one-member";
+    private static final String RESTART = "restart";
+    private static final int VALUE_BYTES = 256;
+    private static final Duration FILL_TIMEOUT = Duration.ofSeconds(60);
 
     void measure() {
         Profile profile = options.profile();
-        if (select(RestartRuns.ID, RestartRuns.ID)) {
-            RestartRuns.run(launcher, profile.rounds(), recording);
-            completed(RestartRuns.ID);
+        if (select(RESTART, RESTART)) {
+            recording.command(RESTART, "report --only=" + RESTART);
+            Rounds.ofPrograms(launcher.programs()).measure(recording.samples(RESTART), profile.rounds(), this::restart);
+            completed(RESTART);
         }
         measureOneMember(
                 select(ONE_MEMBER, ReportScenarios.of(profile)),
@@ -37,6 +47,26 @@ record ReportRun(ReportOptions options, ServerLauncher launcher, Recording recor
             MicroBenchmarks.run(profile, launcher.dir(), recording);
         }
         checkpoint.save(recording);
+    }
+
+    /** Measures the start of a new member, and its restart with 10,000 keys. */
+    private void restart(ServerProgram program, Sample sample) {
+        recording.attempt(RESTART, program.name(), launcher.dir(), () -> {
+            KeySpace keys = new KeySpace("bench/key/", 10_000);
+            StartProbe fresh = StartProbe.fresh(launcher, program);
+            launcher.loads(fresh.server(), keys, VALUE_BYTES)
+                    .fill(1, 16, FILL_TIMEOUT)
+                    .orThrow();
+            launcher.stop(fresh.server());
+            StartProbe restart = StartProbe.restart(launcher, fresh.server(), keys, VALUE_BYTES);
+            Map<String, Object> times = new LinkedHashMap<>();
+            times.put("first_put_s", fresh.firstResponseSeconds());
+            times.put("ready_s", fresh.readySeconds());
+            times.put("restart_first_get_s", restart.firstResponseSeconds());
+            times.put("restart_ready_s", restart.readySeconds());
+            sample.figures().put("details", times);
+        });
+        launcher.killAll();
     }
 
     private List<WorkloadScenario> select(String part, List<WorkloadScenario> rows) {

@@ -6,7 +6,6 @@ import io.metastore.bench.client.Response;
 import io.metastore.bench.client.ResponseCheck;
 import io.metastore.bench.client.WatchSpec;
 import io.metastore.bench.driver.Call;
-import io.metastore.bench.driver.Driver;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.driver.Script;
 import io.metastore.bench.driver.Watchers;
@@ -88,7 +87,7 @@ record ObjectStore(int perNamespace) {
 
     /** Reads and swaps random objects under a prev_kv watch. A window lasts until its last event has arrived. */
     LoadResult compareAndSwap(Loads loads, Window window) {
-        Driver driver = loads.driver();
+
         Request.Range all = loads.keys().all();
         AtomicLong undelivered = new AtomicLong();
         Watchers.EventCheck check = (kv, previous, nowNanos) -> {
@@ -101,13 +100,14 @@ record ObjectStore(int perNamespace) {
         List<Script> scripts = IntStream.range(0, window.inFlight())
                 .mapToObj(worker -> swaps(loads, worker, window.inFlight(), undelivered))
                 .toList();
-        return driver.withClient(client -> {
+        return loads.driver().withClient(client -> {
             Watchers watcher = new Watchers(client, List.of(new WatchSpec(all.key(), all.end(), 0, true)), 1, check);
             Runnable drain = () -> watcher.awaitEvents(undelivered::get);
             LoadResult result;
             try (watcher) {
-                result = window.measure(plan ->
-                        driver.run("cas", new WorkerPool(driver.target(), client, plan).draining(drain), scripts));
+                result = window.measure(plan -> new WorkerPool(loads.target(), client, plan)
+                        .draining(drain)
+                        .measure("cas", scripts));
             }
             return result.withFailures(watcher.failures());
         });

@@ -29,15 +29,11 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    EtcdClient connect() {
-        return target.connect(client);
-    }
-
     /** Runs one phase on new connections. */
     Phase run(String name, Plan plan, IntFunction<Script> scriptOfWorker) {
         List<Script> scripts =
                 IntStream.range(0, plan.workers()).mapToObj(scriptOfWorker).toList();
-        try (EtcdClient open = connect()) {
+        try (EtcdClient open = target.connect(client)) {
             return run(name, plan, scripts, open);
         }
     }

@@ -56,7 +56,7 @@ final class WatchScale {
                 .toList();
         Script puts =
                 (number, startNanos) -> ledger.put(put -> key(put % layout.count()), new byte[VALUE_BYTES], startNanos);
-        try (EtcdClient client = session.connect()) {
+        try (EtcdClient client = session.target().connect(session.client())) {
             Watchers watchers = new Watchers(client, specs, layout.streams(), ledger);
             Phase phase;
             try (watchers) {

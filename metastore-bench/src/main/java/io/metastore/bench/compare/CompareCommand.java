@@ -32,9 +32,7 @@ public final class CompareCommand extends BenchCommand {
         options.check();
         List<RowGroup> groups = groups();
         List<String> defaults = options.listRows ? List.of("*") : List.of(Scenarios.APPLICATION, Scenarios.SWEEP);
-        Set<String> chosen = RowSelection.select(
-                groups.stream().flatMap(group -> group.ids().stream()).toList(),
-                options.rows.isEmpty() ? defaults : options.rows);
+        Set<String> chosen = RowGroup.select(groups, options.rows.isEmpty() ? defaults : options.rows);
         if (options.listRows) {
             chosen.forEach(out::println);
             return 0;

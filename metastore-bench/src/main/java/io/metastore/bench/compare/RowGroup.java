@@ -1,11 +1,15 @@
 package io.metastore.bench.compare;
 
 import io.metastore.bench.cluster.ServerLauncher;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Rows that are measured together. */
 record RowGroup(List<String> ids, Measurement measurement) {
@@ -24,6 +28,27 @@ record RowGroup(List<String> ids, Measurement measurement) {
         return new RowGroup(
                 List.of(id),
                 (launcher, options, chosen, report) -> row.accept(rows.create(launcher, options, report), id));
+    }
+
+    /**
+     * Selects rows by exact ID, by prefix, or by a pattern in which {@code *} matches any text. Throws an
+     * IllegalArgumentException if a selector matches nothing.
+     */
+    static Set<String> select(List<RowGroup> groups, List<String> selectors) {
+        List<String> ids = groups.stream().flatMap(group -> group.ids.stream()).toList();
+        Set<String> chosen = new LinkedHashSet<>();
+        for (String selector : selectors) {
+            String glob = ids.contains(selector) || selector.contains("*") ? selector : selector + "*";
+            Pattern pattern = Pattern.compile(
+                    Stream.of(glob.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(".*")));
+            List<String> matching =
+                    ids.stream().filter(pattern.asMatchPredicate()).toList();
+            if (matching.isEmpty()) {
+                throw new IllegalArgumentException("no row " + selector + "; see --list-rows");
+            }
+            chosen.addAll(matching);
+        }
+        return chosen;
     }
 
     /** Reports a failure as the IllegalStateException that fails only the current group. */

@@ -89,7 +89,7 @@ public final class LoadCommand {
                     int streams) {
         return run(options, loads -> {
             int streamCount = streams > 0 ? streams : Math.min(watchers, 1000);
-            return loads.watch(new WatchPlan(watchers, prefixes, streamCount, options.valueBytes), options.plan());
+            return new WatchLoad(watchers, prefixes, streamCount, options.valueBytes).run(loads, options.plan());
         });
     }
 

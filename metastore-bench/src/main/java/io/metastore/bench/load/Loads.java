@@ -181,10 +181,6 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
         }
     }
 
-    public LoadResult watch(WatchPlan watch, Window window) {
-        return WatchLoad.run(target(), watch, window);
-    }
-
     /** Puts every key once, with the {@linkplain Values#of value} for version 1. An operation is a key. */
     public LoadResult fill(int putsPerTxn, int inFlight, Duration timeout) {
         return write(keys.count(), putsPerTxn, inFlight, timeout, key -> Request.put(keys.key(key), values.of(key, 1)));

@@ -13,49 +13,63 @@ import io.metastore.bench.driver.WorkerPool;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
-/** Puts to watched prefixes. An operation is a delivered event, and its latency runs from the put to the event. */
-final class WatchLoad {
+/**
+ * Puts that rotate over watched prefixes, with the watchers spread evenly over prefixes and streams. An operation is a
+ * delivered event, and its latency runs from the put to the event.
+ */
+public record WatchLoad(int watchers, int prefixes, int streams, int valueBytes) {
+    private static final int KEYS_PER_PREFIX = 100;
     private static final int MAX_LAG_PUTS = 1 << 21;
 
-    private WatchLoad() {}
+    public WatchLoad {
+        if (watchers < 1 || prefixes < 1 || streams < 1 || streams > watchers || watchers % prefixes != 0) {
+            throw new IllegalArgumentException(watchers + " watchers on " + prefixes + " prefixes over " + streams
+                    + " streams: watchers must be a multiple of prefixes, and streams must not exceed watchers");
+        }
+        if (valueBytes < Long.BYTES) {
+            throw new IllegalArgumentException("a watched value needs at least " + Long.BYTES + " bytes");
+        }
+    }
 
-    static LoadResult run(LoadTarget target, WatchPlan watch, Window window) {
-        List<KeySpace> prefixes =
-                IntStream.range(0, watch.prefixes()).mapToObj(watch::keys).toList();
-        List<WatchSpec> specs = IntStream.range(0, watch.watchers())
-                .mapToObj(i -> WatchSpec.ofPrefix(
-                        prefixes.get(i % prefixes.size()).all().key()))
+    public LoadResult run(Loads loads, Window window) {
+        LoadTarget target = loads.target();
+        List<KeySpace> spaces = IntStream.range(0, prefixes)
+                .mapToObj(i -> new KeySpace(String.format(Locale.ROOT, "bench/watch/%06d/", i), KEYS_PER_PREFIX))
+                .toList();
+        List<WatchSpec> specs = IntStream.range(0, watchers)
+                .mapToObj(i -> WatchSpec.ofPrefix(spaces.get(i % prefixes).all().key()))
                 .toList();
         IntFunction<byte[]> key = put -> {
-            KeySpace keys = prefixes.get(put % prefixes.size());
+            KeySpace keys = spaces.get(put % prefixes);
             return keys.key(ThreadLocalRandom.current().nextInt(keys.count()));
         };
-        Values values = new Values(watch.valueBytes());
-        EventLedger ledger = new EventLedger(MAX_LAG_PUTS, watch.watchersPerPrefix());
+        Values values = new Values(valueBytes);
+        EventLedger ledger = new EventLedger(MAX_LAG_PUTS, watchers / prefixes);
         List<Script> scripts = Collections.nCopies(
                 window.inFlight(), (number, startNanos) -> ledger.put(key, values.random(), startNanos));
         // The clients have separate connections, but share the event loop and so the serial context.
         try (EtcdClient reader = target.connect(ClientKind.OWN);
                 EtcdClient writer = target.connect(ClientKind.OWN)) {
-            Watchers watchers = new Watchers(reader, specs, watch.streams(), ledger);
+            Watchers open = new Watchers(reader, specs, streams, ledger);
             LoadResult puts;
-            try (watchers) {
+            try (open) {
                 puts = window.measure(plan -> {
                     reader.run(() -> {
                         ledger.resetLatencies();
-                        watchers.counts().bytes = 0;
+                        open.counts().bytes = 0;
                     });
                     return new WorkerPool(target, writer, plan)
-                            .draining(() -> watchers.awaitEvents(ledger::missing))
+                            .draining(() -> open.awaitEvents(ledger::missing))
                             .measure("watch", scripts);
                 });
             }
-            return result(puts, ledger, watchers.counts()).withFailures(watchers.failures());
+            return result(puts, ledger, open.counts()).withFailures(open.failures());
         }
     }
 

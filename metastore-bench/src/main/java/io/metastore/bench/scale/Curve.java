@@ -7,7 +7,7 @@ import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.LeaseLoads;
 import io.metastore.bench.load.Loads;
-import io.metastore.bench.load.WatchPlan;
+import io.metastore.bench.load.WatchLoad;
 import io.metastore.bench.measure.Sample;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -103,8 +103,8 @@ enum Curve {
                 putAndGet(bench.loads(size, 10_000, VALUE), bench.plan(size), add);
             }
             case WATCHERS -> {
-                WatchPlan watch = new WatchPlan(size, size, Math.min(size, 1_000), VALUE);
-                add.accept("put and event", bench.loads(CONNECTIONS, 1, VALUE).watch(watch, usual));
+                WatchLoad watch = new WatchLoad(size, size, Math.min(size, 1_000), VALUE);
+                add.accept("put and event", watch.run(bench.loads(CONNECTIONS, 1, VALUE), usual));
             }
             case LEASES -> {
                 LeaseLoads leases = bench.loads(CONNECTIONS, 1, VALUE).leases();

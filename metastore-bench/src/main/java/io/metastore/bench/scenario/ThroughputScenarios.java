@@ -1,7 +1,7 @@
 package io.metastore.bench.scenario;
 
 import io.metastore.bench.load.Loads;
-import io.metastore.bench.load.WatchPlan;
+import io.metastore.bench.load.WatchLoad;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -33,9 +33,9 @@ final class ThroughputScenarios {
                 .forEach(all::add);
         all.add(row("range-10000", 4, (loads, window) -> loads.range(10_000, window))
                 .withGoals(Goal.atLeast(1.5), null));
-        all.add(watch(new WatchPlan(100, 1, 100, 256), 5));
-        all.add(watch(new WatchPlan(1_000, 1_000, 1_000, 256), 2));
-        all.add(watch(new WatchPlan(10_000, 10_000, 1_000, 256), 2));
+        all.add(watch(new WatchLoad(100, 1, 100, 256), 5));
+        all.add(watch(new WatchLoad(1_000, 1_000, 1_000, 256), 2));
+        all.add(watch(new WatchLoad(10_000, 10_000, 1_000, 256), 2));
         all.add(writing(row("gateway-put", 16, Loads::gatewayPut)).withGoals(Goal.atLeast(2), null));
         return all;
     }
@@ -81,9 +81,8 @@ final class ThroughputScenarios {
         });
     }
 
-    private static Scenario watch(WatchPlan watch, double goal) {
-        return writing(row("watch-" + watch.watchers(), 50, (loads, window) -> loads.watch(watch, window)))
-                .withGoals(Goal.atLeast(goal), NOT_HIGHER);
+    private static Scenario watch(WatchLoad watch, double goal) {
+        return writing(row("watch-" + watch.watchers(), 50, watch::run)).withGoals(Goal.atLeast(goal), NOT_HIGHER);
     }
 
     private static Scenario row(String id, int inFlight, Scenario.Load load) {

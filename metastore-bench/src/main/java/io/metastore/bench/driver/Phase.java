@@ -12,10 +12,6 @@ import java.util.Map;
  */
 public record Phase(
         String name, Recorder recorder, CpuSample.Use cpu, List<Map<String, Object>> timeline, List<String> failures) {
-    public Phase {
-        timeline = List.copyOf(timeline);
-        failures = List.copyOf(failures);
-    }
 
     public double perSecond(long count) {
         return LoadResult.perSecond(count, cpu.nanos());

@@ -9,15 +9,12 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
-/** Measures the fsync latency of the server's disk and its I/O during a workload, if a directory is given. */
-record Disk(@Nullable Path dir, Map<String, Object> flush, Optional<DiskUse> before) {
+/** Measures the fsync latency of the server's disk and its I/O during a workload. */
+record Disk(Path dir, Map<String, Object> flush, Optional<DiskUse> before) {
     /** Takes the initial sample. A flush count of 0 skips the fsync probe. */
-    static Disk before(@Nullable Path dir, int flushes) throws IOException {
-        if (dir == null) {
-            return new Disk(null, Map.of(), Optional.empty());
-        }
+    static Disk before(Path dir, int flushes) throws IOException {
+
         Map<String, Object> facts = new LinkedHashMap<>();
         if (flushes > 0) {
             Latency flush = DiskProbe.run(dir, flushes);
@@ -30,7 +27,7 @@ record Disk(@Nullable Path dir, Map<String, Object> flush, Optional<DiskUse> bef
     /** Returns the figures since the initial sample. They include the I/O of other processes. */
     Map<String, Object> after() throws IOException {
         Map<String, Object> facts = new LinkedHashMap<>(flush);
-        Optional<DiskUse> after = dir == null ? Optional.empty() : DiskUse.of(dir);
+        Optional<DiskUse> after = DiskUse.of(dir);
         if (before.isPresent() && after.isPresent()) {
             DiskUse use = after.get().since(before.get());
             facts.put("disk_written_bytes", use.writtenBytes());

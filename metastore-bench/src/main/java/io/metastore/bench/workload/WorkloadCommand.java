@@ -8,6 +8,7 @@ import io.metastore.bench.measure.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -132,8 +133,8 @@ public final class WorkloadCommand {
             Progress progress = new Progress(err, Progress.onTerminal(), System::nanoTime);
             Session session = new Session(target, options.client, options.keyPrefix, progress, options.strict);
             WarmUp.once(session, options.warmUp());
-            Disk disk = Disk.before(options.disk, options.diskFlushes);
-            WorkloadResult result = workload.apply(session).with(disk.after());
+            Disk disk = options.disk == null ? null : Disk.before(options.disk, options.diskFlushes);
+            WorkloadResult result = workload.apply(session).with(disk == null ? Map.of() : disk.after());
             out.print(result.toText());
             out.flush();
             lastResult = result;

@@ -31,12 +31,6 @@ public record WorkloadResult(
         List<String> failures,
         Published published) {
 
-    public WorkloadResult {
-        rows = List.copyOf(rows);
-
-        failures = List.copyOf(failures);
-    }
-
     WorkloadResult with(Map<String, Object> moreDetails) {
         Map<String, Object> all = new LinkedHashMap<>(details);
         all.putAll(moreDetails);

@@ -1,6 +1,5 @@
 package io.metastore.bench.driver;
 
-
 /** The available clients. */
 public enum ClientKind {
     /** Our own client, whose low CPU cost does not mask the server's. */

@@ -1,6 +1,5 @@
 package io.metastore.bench.cluster;
 
-import io.metastore.bench.client.http2.Access;
 import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.measure.DirectorySize;
 import java.io.BufferedReader;
@@ -14,7 +13,6 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -28,7 +26,7 @@ public final class ServerProcess implements AutoCloseable {
     private final ServerProgram program;
     private final Process process;
     private final Endpoint endpoint;
-    private final Access access;
+
     private final Path dir;
     private final MemberConfig config;
     private final Path log;
@@ -47,9 +45,9 @@ public final class ServerProcess implements AutoCloseable {
         log = dir.resolve("server.log");
         endpoint = new Endpoint("127.0.0.1", config.ports().client());
         String peer = config.ports().peerUrl();
-        ServerCertificate certificate = program.certificate();
-        String url = (certificate == null ? "http://" : "https://") + endpoint;
-        access = certificate == null ? Access.PLAIN : certificate.access();
+
+        String url = (program.access().tls() == null ? "http://" : "https://") + endpoint;
+
         List<String> command = new ArrayList<>(List.of(
                 program.binary().toString(),
                 "--name=" + config.name(),
@@ -63,9 +61,7 @@ public final class ServerProcess implements AutoCloseable {
         if (config.joins()) {
             command.add("--initial-cluster-state=existing");
         }
-        if (certificate != null) {
-            command.addAll(certificate.flags());
-        }
+
         command.addAll(program.extraArguments());
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         // A member without a start-up cache would train one after five minutes, in the middle of a measurement.
@@ -154,11 +150,6 @@ public final class ServerProcess implements AutoCloseable {
         return endpoint;
     }
 
-    /** Returns the client settings for this server. */
-    public Access access() {
-        return access;
-    }
-
     /** Returns the GC pauses across all restarts, if GC logging is enabled. */
     public GcLog gcLog() {
         return GcLog.read(log);
@@ -196,14 +187,8 @@ public final class ServerProcess implements AutoCloseable {
             if (!ToolRun.of(SIGNAL_TIMEOUT, List.of("kill", signal, Long.toString(pid())))
                     .succeeded()) {
                 String state = process.isAlive() ? "is alive" : "exited with " + process.exitValue();
-                throw new IllegalStateException(String.format(
-                        Locale.ROOT,
-                        "kill %s failed, %s %d %s; last output: %s",
-                        signal,
-                        program.name(),
-                        pid(),
-                        state,
-                        tail()));
+                throw new IllegalStateException("kill %s failed, %s %s %s; last output: %s"
+                        .formatted(signal, program.name(), pid(), state, tail()));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -218,13 +203,8 @@ public final class ServerProcess implements AutoCloseable {
         if (process.isAlive()) {
             thaw();
         } else if (!stopRequested) {
-            ServerLauncher.progress(String.format(
-                    Locale.ROOT,
-                    "%s %d exited unexpectedly with %d; last output: %s",
-                    program.name(),
-                    pid(),
-                    process.exitValue(),
-                    tail()));
+            ServerLauncher.progress("%s %s exited unexpectedly with %s; last output: %s"
+                    .formatted(program.name(), pid(), process.exitValue(), tail()));
         }
         stopRequested = true;
         process.destroy();

@@ -3,12 +3,10 @@ package io.metastore.bench.compare;
 import io.metastore.bench.client.AuthTokens;
 import io.metastore.bench.client.EtcdClient;
 import io.metastore.bench.client.http2.Endpoint;
-import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerSetup;
 import io.metastore.bench.driver.ClientKind;
-import io.metastore.bench.driver.Driver;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.driver.LoadTarget;
 import io.metastore.bench.driver.Pause;
@@ -45,7 +43,7 @@ import java.util.function.BiFunction;
 final class Comparison implements AutoCloseable {
     private static final Duration COMPACT_TIMEOUT = Duration.ofMinutes(2);
 
-    private record Side(ServerSetup setup, Cluster cluster, AuthTokens tokens) {}
+    private record Side(ServerSetup setup, AuthTokens tokens) {}
 
     private final ServerLauncher launcher;
     private final CompareOptions options;
@@ -59,10 +57,8 @@ final class Comparison implements AutoCloseable {
         this.options = options;
         this.dataset = first;
         for (ServerSetup setup : setups) {
-            Cluster cluster = launcher.startCluster(setup.program(), members);
-            sides.put(
-                    ServerUnderTest.leaderOf(cluster, launcher),
-                    new Side(setup, cluster, setup.prepare(loads(cluster, false))));
+            ServerUnderTest server = ServerUnderTest.start(launcher, setup.program(), members);
+            sides.put(server, new Side(setup, setup.prepare(anonymousLoads(server, false))));
         }
         load(first);
     }
@@ -76,8 +72,8 @@ final class Comparison implements AutoCloseable {
         dataset = next;
         rounds(Duration.ZERO).run(0, server -> {
             Loads loads = loads(server, false);
-            try (EtcdClient client = loads.driver().target().connect(ClientKind.OWN)) {
-                next.writer().accept(loads.through(new Driver(loads.driver().target(), client)));
+            try (EtcdClient client = loads.target().connect(ClientKind.OWN)) {
+                next.writer().accept(loads.through(client));
             }
         });
     }
@@ -96,14 +92,11 @@ final class Comparison implements AutoCloseable {
         BiFunction<ServerUnderTest, Window, LoadResult> run = (server, window) -> {
             Loads loads = loads(server, scenario.traits().contains(Scenario.Trait.ALL_MEMBERS));
             // An application shares one jetcd client among its threads.
-            LoadTarget target = loads.driver()
-                    .target()
-                    .withConnections(scenario.client() == ClientKind.JETCD ? 1 : options.connections);
+            LoadTarget target =
+                    loads.target().withConnections(scenario.client() == ClientKind.JETCD ? 1 : options.connections);
             EtcdClient client =
                     clients.computeIfAbsent(target.endpoints(), unused -> target.connect(scenario.client()));
-            return scenario.load()
-                    .run(loads.through(new Driver(target, client)), window)
-                    .orThrow();
+            return scenario.load().run(loads.through(client), window).orThrow();
         };
         try {
             warmUp(scenario, run);
@@ -173,8 +166,9 @@ final class Comparison implements AutoCloseable {
     List<String> remarks() {
         List<String> remarks = new ArrayList<>();
         rounds(Duration.ZERO).run(0, server -> {
-            Side side = side(server);
-            side.cluster.members().forEach(member -> side.setup.remark(member).ifPresent(remarks::add));
+            for (ServerProcess member : server.cluster()) {
+                side(server).setup.remark().apply(member).ifPresent(remarks::add);
+            }
         });
         return remarks;
     }
@@ -184,19 +178,19 @@ final class Comparison implements AutoCloseable {
     }
 
     private Loads loads(ServerUnderTest server, boolean allMembers) {
-        return loads(side(server).cluster, allMembers)
-                .withToken(side(server).tokens.user());
+        return anonymousLoads(server, allMembers).withToken(side(server).tokens.user());
     }
 
-    private Loads loads(Cluster cluster, boolean allMembers) {
+    private Loads anonymousLoads(ServerUnderTest server, boolean allMembers) {
+        List<ServerProcess> cluster = server.cluster();
         List<ServerProcess> addressed =
-                allMembers || cluster.members().size() == 1 ? cluster.members() : List.of(launcher.leaderOf(cluster));
+                allMembers || cluster.size() == 1 ? cluster : List.of(launcher.leaderOf(cluster));
         return launcher.loads(
                 cluster, addressed, dataset.keys(), dataset.values().valueBytes());
     }
 
     @Override
     public void close() {
-        sides.values().forEach(side -> side.cluster.members().forEach(launcher::stop));
+        sides.keySet().forEach(server -> server.cluster().forEach(launcher::stop));
     }
 }

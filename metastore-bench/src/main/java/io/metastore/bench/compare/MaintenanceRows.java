@@ -89,7 +89,7 @@ record MaintenanceRows(ServerLauncher launcher, CompareOptions options, Report r
     private void putDuring(Loads loads, Sample sample, Runnable call) {
         LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG)))
                 .orThrow();
-        CompletableFuture<Void> callResult = CompletableFuture.runAsync(call, MaintenanceRows::onThread);
+        CompletableFuture<Void> callResult = CompletableFuture.runAsync(call);
         // Errors are counted, because a blocked server rejects puts.
         LoadResult meanwhile = loads.putWhile(() -> !callResult.isDone(), POLL_INTERVAL, IN_FLIGHT);
         RowGroup.join(callResult);
@@ -98,15 +98,7 @@ record MaintenanceRows(ServerLauncher launcher, CompareOptions options, Report r
         DisturbedPuts.putP99(sample, before, meanwhile);
         sample.put("longest put before, ms", before.latency().maxMicros() / 1e3);
         sample.put("longest put meanwhile, ms", meanwhile.latency().maxMicros() / 1e3);
-        sample.put(
-                "longest time without a successful put, ms",
-                meanwhile.more().get(LoadResult.LONGEST_STALL) instanceof Number millis ? millis.doubleValue() : 0);
+        sample.put("longest time without a successful put, ms", meanwhile.detail(LoadResult.LONGEST_STALL));
         sample.put(FAILED, (double) meanwhile.errors());
-    }
-
-    private static void onThread(Runnable task) {
-        Thread thread = new Thread(task, "long-call");
-        thread.setDaemon(true);
-        thread.start();
     }
 }

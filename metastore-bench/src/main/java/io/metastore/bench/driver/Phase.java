@@ -12,10 +12,6 @@ import java.util.Map;
  */
 public record Phase(
         String name, Recorder recorder, CpuSample.Use cpu, List<Map<String, Object>> timeline, List<String> failures) {
-    public Phase {
-        timeline = List.copyOf(timeline);
-        failures = List.copyOf(failures);
-    }
 
     public double perSecond(long count) {
         return LoadResult.perSecond(count, cpu.nanos());
@@ -23,17 +19,13 @@ public record Phase(
 
     /** Summarizes the run. Each failure counts as one error. */
     public LoadResult toResult(ProcessUsage.Memory serverMemory) {
-        Errors errors = recorder.errors();
-        return new LoadResult(
+        return LoadResult.of(
                         name,
-                        recorder.operations(),
-                        recorder.responseBytes(),
-                        errors.total(),
-                        errors.byText(),
                         recorder.operationLatency(),
+                        recorder.responseBytes(),
+                        recorder.errors(),
                         cpu,
-                        serverMemory,
-                        Map.of())
+                        serverMemory)
                 .withFailures(failures);
     }
 }

@@ -21,16 +21,12 @@ public final class CutoverCommand extends DriverCommand {
     @Option(names = "--kube-apiserver", description = "kube-apiserver executable (default: from PATH)")
     private @Nullable Path kubeApiServer;
 
-    @Option(names = "--megabytes", defaultValue = "100", description = "initial data in etcd (${DEFAULT-VALUE})")
-    private int megabytes;
-
-    @Override
-    int portCount() {
-        return 14;
-    }
+    @Option(names = "--megabytes", description = "initial data in etcd (${DEFAULT-VALUE})")
+    private int megabytes = 100;
 
     @Override
     int measure(PrintWriter out) throws IOException {
+        requirePorts(14);
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
         runOnce(

@@ -16,31 +16,23 @@ import picocli.CommandLine.Option;
                 + " Needs Go.",
         mixinStandardHelpOptions = true)
 public final class StandbyLagCommand extends DriverCommand {
-    @Option(names = "--rate", defaultValue = "1000", description = "writes per second (${DEFAULT-VALUE})")
-    private int rate;
+    @Option(names = "--rate", description = "writes per second (${DEFAULT-VALUE})")
+    private int rate = 1_000;
 
-    @Option(names = "--seconds", defaultValue = "120", description = "duration of the load (${DEFAULT-VALUE})")
-    private int seconds;
+    @Option(names = "--seconds", description = "duration of the load (${DEFAULT-VALUE})")
+    private int seconds = 120;
 
-    @Option(names = "--megabytes", defaultValue = "100", description = "initial data in etcd (${DEFAULT-VALUE})")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "initial data in etcd (${DEFAULT-VALUE})")
+    private int megabytes = 100;
 
-    @Option(names = "--members", defaultValue = "3", description = "members of the standby (${DEFAULT-VALUE})")
-    private int members;
+    @Option(names = "--members", description = "members of the standby (${DEFAULT-VALUE})")
+    private int members = 3;
 
-    @Option(names = "--source-members", defaultValue = "1", description = "members of etcd (${DEFAULT-VALUE})")
-    private int sourceMembers;
+    @Option(names = "--source-members", description = "members of etcd (${DEFAULT-VALUE})")
+    private int sourceMembers = 1;
 
-    @Option(
-            names = "--memory-mib",
-            defaultValue = "256",
-            description = "memory budget of each standby member (${DEFAULT-VALUE})")
-    private int memoryMib;
-
-    @Override
-    int portCount() {
-        return 2 * (members + sourceMembers);
-    }
+    @Option(names = "--memory-mib", description = "memory budget of each standby member (${DEFAULT-VALUE})")
+    private int memoryMib = 256;
 
     @Override
     int measure(PrintWriter out) throws IOException {
@@ -49,6 +41,7 @@ public final class StandbyLagCommand extends DriverCommand {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         requireRange("--members", members, 1, 7);
         requireRange("--source-members", sourceMembers, 1, 7);
+        requirePorts(2 * (members + sourceMembers));
         requireRange("--memory-mib", memoryMib, 256, 1 << 20);
         ServerProgram standby = metastore().with("--memory-budget=" + ((long) memoryMib << 20));
         runOnce(out, standby, List.of(etcd(), standby), "--etcd=" + etcd().binary());

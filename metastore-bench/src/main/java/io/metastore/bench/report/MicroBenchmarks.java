@@ -3,7 +3,6 @@ package io.metastore.bench.report;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ToolRun;
 import io.metastore.bench.measure.Json;
-import io.metastore.bench.measure.Sample;
 import io.metastore.bench.scenario.Profile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -34,7 +32,7 @@ final class MicroBenchmarks {
     private MicroBenchmarks() {}
 
     static List<String> arguments(Profile profile, Path result) {
-        String seconds = String.format(Locale.ROOT, "%ss", Math.max(1, Math.round(profile.jmhSeconds())));
+        String seconds = Math.max(1, Math.round(profile.jmhSeconds())) + "s";
         return List.of(
                 "(" + String.join("|", BENCHMARKS.values().stream().sorted().toList()) + ")$",
                 "-f",
@@ -111,7 +109,7 @@ final class MicroBenchmarks {
                 .filter(result -> String.valueOf(result.get("benchmark")).endsWith("." + BENCHMARKS.get(row)))
                 .map(result ->
                         Json.asMap(Json.asMap(result.get("secondaryMetrics")).get(name)))
-                .map(metric -> new Sample(0, metric).number("score"))
+                .map(metric -> Json.number(metric, "score"))
                 .filter(Double::isFinite)
                 .findFirst();
     }

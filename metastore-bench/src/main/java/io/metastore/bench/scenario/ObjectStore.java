@@ -6,7 +6,6 @@ import io.metastore.bench.client.Response;
 import io.metastore.bench.client.ResponseCheck;
 import io.metastore.bench.client.WatchSpec;
 import io.metastore.bench.driver.Call;
-import io.metastore.bench.driver.Driver;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.driver.Script;
 import io.metastore.bench.driver.Watchers;
@@ -65,12 +64,8 @@ record ObjectStore(int perNamespace) {
 
     LoadResult listKeys(Loads loads, Window window) {
         Request keys = loads.keys().all().with(Request.RangeOption.KEYS_ONLY);
-        return loads.measure(
-                "list",
-                window,
-                () -> Call.of(
-                        keys,
-                        ExpectedKeys.consecutive(loads, 0, objects(), VERSIONS).withoutValues()));
+        return loads.repeat("list", window, keys, () -> ExpectedKeys.consecutive(loads, 0, objects(), VERSIONS)
+                .withoutValues());
     }
 
     /** Watches one namespace from the old revision until all its updates have arrived. */
@@ -85,17 +80,14 @@ record ObjectStore(int perNamespace) {
         // Each event yields two key-values: the previous version and the new one.
         IntUnaryOperator keyAt = i -> first + i / 2 % perNamespace;
         IntUnaryOperator versionAt = i -> 1 + i / 2 / perNamespace + i % 2;
-        return loads.measure(
-                "watch-resume",
-                window,
-                () -> Call.of(
-                        new Request.Replay(watch, events),
-                        new ExpectedKeys(loads, 2 * events, keyAt, versionAt).outOf(events)));
+        Request replay = new Request.Replay(watch, events);
+        return loads.repeat("watch-resume", window, replay, () -> new ExpectedKeys(loads, 2 * events, keyAt, versionAt)
+                .outOf(events));
     }
 
     /** Reads and swaps random objects under a prev_kv watch. A window lasts until its last event has arrived. */
     LoadResult compareAndSwap(Loads loads, Window window) {
-        Driver driver = loads.driver();
+
         Request.Range all = loads.keys().all();
         AtomicLong undelivered = new AtomicLong();
         Watchers.EventCheck check = (kv, previous, nowNanos) -> {
@@ -108,13 +100,14 @@ record ObjectStore(int perNamespace) {
         List<Script> scripts = IntStream.range(0, window.inFlight())
                 .mapToObj(worker -> swaps(loads, worker, window.inFlight(), undelivered))
                 .toList();
-        return driver.withClient(client -> {
+        return loads.driver().withClient(client -> {
             Watchers watcher = new Watchers(client, List.of(new WatchSpec(all.key(), all.end(), 0, true)), 1, check);
             Runnable drain = () -> watcher.awaitEvents(undelivered::get);
             LoadResult result;
             try (watcher) {
-                result = window.measure(plan ->
-                        driver.run("cas", new WorkerPool(driver.target(), client, plan).draining(drain), scripts));
+                result = window.measure(plan -> new WorkerPool(loads.target(), client, plan)
+                        .draining(drain)
+                        .measure("cas", scripts));
             }
             return result.withFailures(watcher.failures());
         });

@@ -31,12 +31,6 @@ public record WorkloadResult(
         List<String> failures,
         Published published) {
 
-    public WorkloadResult {
-        rows = List.copyOf(rows);
-
-        failures = List.copyOf(failures);
-    }
-
     WorkloadResult with(Map<String, Object> moreDetails) {
         Map<String, Object> all = new LinkedHashMap<>(details);
         all.putAll(moreDetails);
@@ -46,12 +40,10 @@ public record WorkloadResult(
     /** Returns the reasons why the workload failed; empty if it passed. */
     List<String> failureReasons() {
         List<String> reasons = new ArrayList<>(failures);
-        long done =
-                rows.stream().limit(1).mapToLong(row -> row.latency().count()).sum();
+        long done = rows.get(0).latency().count();
         double percent = errors.total() == 0 ? 0 : 100.0 * errors.total() / (done + errors.total());
         if (percent > allowedErrorPercent) {
-            reasons.add(String.format(
-                    Locale.ROOT, "%d errors, more than %s %% of the operations", errors.total(), allowedErrorPercent));
+            reasons.add(errors.total() + " errors, more than " + allowedErrorPercent + " % of the operations");
         }
         return reasons;
     }
@@ -80,16 +72,7 @@ public record WorkloadResult(
         Row row = rows.get(0);
         long count = row.latency().count();
         CpuSample.Use cpu = phase.cpu().withNanos((long) (count * 1e9 / row.perSecond()));
-        return new LoadResult(
-                id,
-                count,
-                phase.recorder().responseBytes(),
-                errors.total(),
-                errors.byText(),
-                row.latency(),
-                cpu,
-                serverMemory,
-                Map.of());
+        return LoadResult.of(id, row.latency(), phase.recorder().responseBytes(), errors, cpu, serverMemory);
     }
 
     public Map<String, Object> toMap() {

@@ -5,8 +5,10 @@ import java.io.IOException;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -21,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * purpose: in the idle class it would never finish on a saturated member, and while it is descheduled it can hold a JVM
  * lock or delay a safepoint. An unprivileged process cannot raise a priority again.
  *
- * <p>After its burst, C1 gets the same priority. The first request of each kind initializes more classes, and their
- * compilations would delay it more than the interpreter does.
+ * <p>The classes that serve requests are initialized as soon as the member is ready, so that they join the burst. Afterwards
+ * C1 gets the priority of C2, because further compilations would delay a request more than the interpreter does.
  */
 public final class CompilerWarmUp {
     /** A tenth of the CPU that another runnable thread gets. */
@@ -30,6 +32,9 @@ public final class CompilerWarmUp {
 
     /** The default is at most 3 ms. A longer slice is followed by a longer wait. */
     private static final Duration SLICE = Duration.ofMillis(4);
+
+    private static final Pattern REQUEST_CLASS = Pattern.compile(
+            "io\\.metastore\\.(api\\.rpc|storage\\.(mvcc|state|watch)|server\\.(grpc|replication|scheduler))\\.[^/]+");
 
     private static final long POLL_MILLIS = 20;
     private static final int IDLE_POLLS = 10;
@@ -55,7 +60,7 @@ public final class CompilerWarmUp {
     /** Adds the classes of a warm-up to the start-up cache. */
     static void rehearse() {
         memberIsReady();
-        attempt(() -> command("VM.uptime"));
+        attempt(() -> initialize(cachedRequestClasses()));
         attempt(() -> LinuxThread.named("C2 Compiler").lowerPriority(0, SLICE));
     }
 
@@ -66,7 +71,9 @@ public final class CompilerWarmUp {
                     command("Compiler.directives_add \"" + directives + "\"").contains("directives added");
             try {
                 attempt(() -> LinuxThread.named("C2 Compiler").lowerPriority(NICE_STEPS, SLICE));
+                List<String> classes = cachedRequestClasses(); // pauses the JVM, so it precedes the first request
                 READY.await();
+                initialize(classes);
                 awaitIdle(LinuxThread.named("C1 Compiler"));
             } finally {
                 if (added) {
@@ -75,6 +82,22 @@ public final class CompilerWarmUp {
             }
             LinuxThread.named("C1 Compiler").lowerPriority(NICE_STEPS, SLICE);
         });
+    }
+
+    /** The JVM has loaded every class of the cache at its start. The last column has their names. */
+    private static List<String> cachedRequestClasses() throws ReflectiveOperationException {
+        return command("VM.classes")
+                .lines()
+                .map(String::strip)
+                .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+                .filter(REQUEST_CLASS.asMatchPredicate())
+                .toList();
+    }
+
+    private static void initialize(List<String> classes) throws ClassNotFoundException {
+        for (String name : classes) {
+            Class.forName(name);
+        }
     }
 
     /** Returns when the thread was runnable at fewer than half of the latest polls. */

@@ -3,6 +3,12 @@ package io.metastore.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.core.State;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.internal.storage.Vote;
@@ -13,10 +19,15 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
+import org.apache.commons.lang3.reflect.FieldUtils;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 @Tag("member")
@@ -139,6 +150,54 @@ class SoleVoterTest {
             group.start(1);
 
             assertThat(group.add(5)).isEqualTo(5);
+        }
+    }
+
+    /** Repeated, because the starting thread and the timer then race for the node's lock. */
+    @RepeatedTest(5)
+    void soleVoterStartsAlthoughItsFirstElectionTimesOut() throws Exception {
+        Logger jraftLog = (Logger) LoggerFactory.getLogger(NodeImpl.class);
+        try (LocalGroup group = new LocalGroup(directory, 1)) {
+            CompletableFuture<Boolean> locked = new CompletableFuture<>();
+            AppenderBase<ILoggingEvent> stall = new AppenderBase<>() {
+                @Override
+                protected void append(ILoggingEvent event) {
+                    if (event.getMessage().contains("start vote and grant vote self") && !locked.isDone()) {
+                        new Thread(() -> lockLogDuringElection(group.jraft(1), locked)).start();
+                        locked.join();
+                    }
+                }
+            };
+            stall.start();
+            jraftLog.addAppender(stall);
+            jraftLog.setLevel(Level.INFO);
+
+            group.start(1);
+
+            assertThat(locked).isCompletedWithValue(true);
+            assertThat(group.add(5)).isEqualTo(5);
+            assertThat(group.read(1).get()).isEqualTo(5);
+            assertThat(group.fatal).isEmpty();
+        } finally {
+            jraftLog.setLevel(null);
+            jraftLog.detachAndStopAllAppenders();
+        }
+    }
+
+    /** The candidate waits for the log's lock without the node's, so its vote timer can depose it. */
+    private static void lockLogDuringElection(NodeImpl node, CompletableFuture<Boolean> locked) {
+        try {
+            Lock lock = (Lock) FieldUtils.readField(FieldUtils.readField(node, "logManager", true), "writeLock", true);
+            lock.lock();
+            try {
+                locked.complete(true);
+                LocalGroup.eventually("the campaign", () -> node.getNodeState() == State.STATE_CANDIDATE);
+                LocalGroup.eventually("the vote timeout", () -> node.getNodeState() == State.STATE_FOLLOWER);
+            } finally {
+                lock.unlock();
+            }
+        } catch (Exception failure) {
+            locked.completeExceptionally(failure);
         }
     }
 

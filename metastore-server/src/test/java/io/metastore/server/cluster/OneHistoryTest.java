@@ -130,7 +130,8 @@ class OneHistoryTest extends VolumeScenario {
         b.launch("new");
         c.launch("new").put("later");
 
-        a.launch("new");
+        // With its longer log, a could also win an election. Then b and c would stay out instead.
+        a.launch("new", Map.of(Flag.ELECTION_TIMEOUT, "50000"));
         Eventually.await(LocalCluster.BOUND, () -> "a stays out", () -> a.isMarked("superseded"));
         initial.forEach(Node::kill);
         a.launch("new").assertOtherHistory();

@@ -25,7 +25,6 @@ import com.google.protobuf.Message;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.internal.runtime.PeerIds;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.ScheduledExecutorService;
@@ -54,16 +53,17 @@ public final class PatchedNode extends NodeImpl {
             if (!super.init(options)) {
                 return false;
             }
-            if (getCurrentConf().size() == 1 && !isLeader()) {
-                resetCommitIndex();
-            }
         } catch (IllegalArgumentException failure) {
             // The last step is a sole voter's election. If its timer expires meanwhile, the timer has begun the next
             // one.
-            if (Arrays.stream(failure.getStackTrace())
-                    .noneMatch(frame -> frame.getMethodName().equals("becomeLeader"))) {
+            if (!"Illegal state: STATE_FOLLOWER".equals(failure.getMessage())) {
                 throw failure;
             }
+        }
+        boolean soleVoter = getCurrentConf().contains(getServerId())
+                && latestConfiguration().isStable();
+        if (getCurrentConf().size() == 1 && !soleVoter) {
+            resetCommitIndex();
         }
         if (getCurrentConf().getLearners().contains(getServerId())) {
             // jraft starts this timer neither for a learner nor on its promotion, so the new voter would never

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * Steers the JVM's compilers on Linux while they repeat the compilations of the training run, which the launcher turns on.
  *
  * <p>C1 compiles about 6,000 methods as soon as their classes are initialized. HotSpot scans its whole queue for each, which
- * triples the CPU that they take. Until that burst is over, a compiler directive therefore makes the requesting thread
- * wait, and the queue stays short.
+ * triples the CPU that they take. Until the member is ready, a compiler directive therefore makes the requesting thread
+ * wait, and the queue stays short. A client's request never waits for a compilation.
  *
  * <p>C2 then optimizes the hot methods, for tens of seconds. Its thread gets a higher nice value, and a time slice longer
  * than the default, so that from Linux 6.12 on a waking request preempts it at once. It keeps a share of the CPU on
@@ -69,18 +69,20 @@ public final class CompilerWarmUp {
             // Removal takes the newest directive, which would be the operator's if ours was not added.
             boolean added =
                     command("Compiler.directives_add \"" + directives + "\"").contains("directives added");
+            List<String> classes;
             try {
                 attempt(() -> LinuxThread.named("C2 Compiler").lowerPriority(NICE_STEPS, SLICE));
-                List<String> classes = cachedRequestClasses(); // pauses the JVM, so it precedes the first request
+                classes = cachedRequestClasses(); // pauses the JVM, so it precedes the first request
                 READY.await();
-                initialize(classes);
-                awaitIdle(LinuxThread.named("C1 Compiler"));
             } finally {
                 if (added) {
                     command("Compiler.directives_remove");
                 }
             }
-            LinuxThread.named("C1 Compiler").lowerPriority(NICE_STEPS, SLICE);
+            initialize(classes);
+            LinuxThread c1 = LinuxThread.named("C1 Compiler");
+            awaitIdle(c1);
+            c1.lowerPriority(NICE_STEPS, SLICE);
         });
     }
 

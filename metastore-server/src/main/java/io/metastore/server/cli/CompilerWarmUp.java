@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>C1 compiles about 6,000 methods as soon as their classes are initialized. HotSpot scans its whole queue for each, which
  * triples the CPU that they take. Until the member is ready, a compiler directive therefore makes the requesting thread
- * wait, and the queue stays short. A client's request never waits for a compilation.
+ * wait, and the queue stays short.
  *
  * <p>C2 then optimizes the hot methods, for tens of seconds. Its thread gets a higher nice value, and a time slice longer
  * than the default, so that from Linux 6.12 on a waking request preempts it at once. It keeps a share of the CPU on

@@ -115,7 +115,7 @@
     <!-- The coverage profile puts its agent here. -->
     <argLine/>
     <test.itHeap>1g</test.itHeap>
-    <!-- True skips the AOT/CDS training run of the distribution, which takes about 20 s. -->
+    <!-- True skips the AOT/CDS training run of the distribution, which takes about 90 s on two cores. -->
     <training.skip>false</training.skip>
     <xchart.version>4.0.3</xchart.version>
   </properties>

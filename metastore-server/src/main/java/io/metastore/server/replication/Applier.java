@@ -129,6 +129,7 @@ public final class Applier implements ReplicatedStateMachine {
             if (proposal != null) {
                 commands = proposal.commands();
                 List<Outcome> outcomes = applyOwn(proposal, entry);
+                proposal.origin().expectResponses();
                 responses
                         .computeIfAbsent(proposal.origin(), origin -> new ArrayList<>())
                         .add(() -> proposal.deliver(outcomes));
@@ -168,15 +169,12 @@ public final class Applier implements ReplicatedStateMachine {
         slow.clocks().apply().stop(System.nanoTime());
     }
 
-    /**
-     * Responses are sent after the events of their batch. Otherwise a client that writes again at once could get both
-     * changes in one watch response, where etcd sends one for each revision.
-     */
+    /** A writer does not wait while its event loop encodes the batch's events: see {@link LoopContext#afterResponses}. */
     private void respond(Map<LoopContext, List<Runnable>> responses, @Nullable List<ForwardedProposal> forwarded) {
         if (answerBytes > maxAnswerBytes / 8) {
             respondedOn.addAll(responses.keySet());
         }
-        responses.forEach((origin, deliveries) -> origin.tell(() -> deliveries.forEach(Runnable::run)));
+        responses.forEach(LoopContext::respond);
         if (forwarded != null) {
             forwarded.forEach(ForwardedProposal::applied);
         }

@@ -2,6 +2,8 @@ package io.metastore.server.replication;
 
 import io.netty.channel.EventLoop;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +19,13 @@ public final class LoopContext implements Executor {
     private static final ThreadLocal<@Nullable LoopContext> CURRENT = new ThreadLocal<>();
 
     private final Executor executor;
+    private final Executor afterResponses = this::executeAfterResponses;
+
+    /** The apply thread, while it has responses for this loop. A stale value is never the thread that reads it. */
+    private @Nullable Thread responder;
+
+    /** Confined to the apply thread. */
+    private final List<Runnable> postponed = new ArrayList<>();
 
     private LoopContext(Executor executor) {
         this.executor = executor;
@@ -43,6 +52,44 @@ public final class LoopContext implements Executor {
     @Override
     public void execute(Runnable task) {
         executor.execute(task);
+    }
+
+    /**
+     * Like this context, but a task from the apply thread waits for the responses of the batch that is being applied. A later
+     * task can therefore overtake it. Always returns the same object.
+     */
+    public Executor afterResponses() {
+        return afterResponses;
+    }
+
+    private void executeAfterResponses(Runnable task) {
+        if (responder == Thread.currentThread()) {
+            postponed.add(task);
+        } else {
+            executor.execute(task);
+        }
+    }
+
+    /** Apply thread: announces a call of {@link #respond}. */
+    void expectResponses() {
+        // Other threads queue requests on the shared context at any time, so they could overtake a postponed task.
+        if (executor instanceof EventLoop) {
+            responder = Thread.currentThread();
+        }
+    }
+
+    /** Apply thread: runs the deliveries, then the flushes that they queue, then the postponed tasks. */
+    void respond(List<Runnable> deliveries) {
+        List<Runnable> later = List.copyOf(postponed);
+        postponed.clear();
+        responder = null;
+        tell(() -> {
+            try {
+                deliveries.forEach(Runnable::run);
+            } finally {
+                later.forEach(this::tell);
+            }
+        });
     }
 
     /** Like {@link #execute}, after a delay. The shared context has no timer and does not delay the task. */

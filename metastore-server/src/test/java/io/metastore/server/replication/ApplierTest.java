@@ -19,12 +19,17 @@ import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.watch.ChangeListener;
+import io.netty.channel.DefaultEventLoop;
+import io.netty.channel.EventLoop;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -86,18 +91,7 @@ class ApplierTest {
         List<Integer> written = new ArrayList<>();
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
-            state.addListener(new ChangeListener() {
-                @Override
-                public void published(long revision, List<Change> changes) {
-                    written.add(changes.size());
-                }
-
-                @Override
-                public void compacted(long compactRevision) {}
-
-                @Override
-                public void reset() {}
-            });
+            state.addListener(onPublish(changes -> written.add(changes.size())));
 
             Applier applier = applierOf(state, 1000);
 
@@ -131,6 +125,37 @@ class ApplierTest {
         }
     }
 
+    /** As in gRPC, a response is flushed by a task that its delivery queues, and a request is proposed by a later task. */
+    @Test
+    void eventsFollowTheResponseAndPrecedeTheNextRequest() throws Exception {
+        EventLoop loop = new DefaultEventLoop();
+        LoopContext origin = LoopContext.of(loop);
+        BlockingQueue<String> order = new LinkedBlockingQueue<>();
+        try (MemoryEngine engine = new MemoryEngine();
+                StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
+            state.addListener(onPublish(changes -> origin.afterResponses().execute(() -> order.add("events"))));
+            Applier applier = applierOf(state, 1000);
+            Command put = new Command.Put(PutRequest.getDefaultInstance());
+            CommandProposal proposal = proposalOf(
+                    put,
+                    origin,
+                    outcome -> origin.execute(() -> {
+                        order.add("response");
+                        origin.execute(() -> order.add("next request"));
+                    }));
+
+            applier.apply(List.of(new CommittedEntry(1, 1, proposal.data(), proposal)));
+            assertThat(List.of(order.take(), order.take(), order.take()))
+                    .containsExactly("response", "events", "next request");
+
+            // Another loop's write has no response here that its events could wait for.
+            applier.apply(List.of(entry(2, put, Runnable::run, outcome -> {})));
+            assertThat(order.take()).isEqualTo("events");
+        } finally {
+            loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
+        }
+    }
+
     /** The peers do not know this member's quota, and apply the entry. */
     @Test
     void entryOverTheQuotaIsAppliedButItsClientGetsAnError() throws Exception {
@@ -153,6 +178,21 @@ class ApplierTest {
         }
     }
 
+    private static ChangeListener onPublish(Consumer<List<Change>> action) {
+        return new ChangeListener() {
+            @Override
+            public void published(long revision, List<Change> changes) {
+                action.accept(changes);
+            }
+
+            @Override
+            public void compacted(long compactRevision) {}
+
+            @Override
+            public void reset() {}
+        };
+    }
+
     private Applier applierOf(StateMachine state, long maxAnswerBytes) {
         return applierOf(state, state.quota(0), maxAnswerBytes);
     }
@@ -168,11 +208,11 @@ class ApplierTest {
     }
 
     private CommittedEntry entry(long index, Command command, Executor origin, Consumer<Outcome> client) {
-        CommandProposal proposal = proposalOf(command, origin, client);
+        CommandProposal proposal = proposalOf(command, LoopContext.shared(origin), client);
         return new CommittedEntry(index, 1, proposal.data(), proposal);
     }
 
-    private CommandProposal proposalOf(Command command, Executor origin, Consumer<Outcome> client) {
+    private CommandProposal proposalOf(Command command, LoopContext origin, Consumer<Outcome> client) {
         return new CommandProposal(
                 ByteBuffer.wrap(CommandCodec.encode(SELF, 1, List.of(command))),
                 1,
@@ -191,7 +231,7 @@ class ApplierTest {
                     @Override
                     public void failed(Throwable cause) {}
                 }),
-                LoopContext.shared(origin),
+                origin,
                 0,
                 (failed, cause) -> {},
                 new LongAdder(),

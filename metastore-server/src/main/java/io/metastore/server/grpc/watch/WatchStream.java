@@ -240,7 +240,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
 
     @Override
     public Executor lane() {
-        return lane;
+        return lane.afterResponses();
     }
 
     @Override

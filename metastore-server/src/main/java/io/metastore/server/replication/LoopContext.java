@@ -72,7 +72,7 @@ public final class LoopContext implements Executor {
 
     /** Apply thread: announces a call of {@link #respond}. */
     void expectResponses() {
-        // Other threads queue requests on the shared context at any time, so they could overtake a postponed task.
+        // Only an event loop has responses to flush.
         if (executor instanceof EventLoop) {
             responder = Thread.currentThread();
         }

@@ -160,14 +160,8 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/tools
-      - run: sudo apt-get update && sudo apt-get install -y bubblewrap buildah debian-archive-keyring mmdebstrap
+      - run: sudo apt-get update && sudo apt-get install -y bubblewrap buildah debian-archive-keyring docker-registry mmdebstrap skopeo
       - run: .ci/install-etcd target/etcd
       - run: sudo env "PATH=$PATH" metastore-server/packaging/release "${TAG#v}"
       - run: sudo env "PATH=$PATH" METASTORE_ETCD_BIN=target/etcd .ci/release "${TAG#v}"
-      - uses: actions/upload-artifact@v4
-        if: github.ref_type == 'tag'
-        with:
-          name: metastore-${{ github.ref_name }}
-          path: target/release/
-          compression-level: 0
-          if-no-files-found: error
+      - run: sudo env "PATH=$PATH" .ci/publish "${TAG#v}"

@@ -87,6 +87,8 @@ record MarkdownReport(Recording recording, Profile profile) {
                     case "compared" ->
                         Optional.of(recording.comparisons(new Figure(first)).size())
                                 .filter(rows -> rows > 0);
+                    case "disturbed-rows" -> disturbedRows();
+                    case "disturbance-factor" -> Recording.DISTURBANCE_FACTOR;
                     case "count" -> differing(first, second).size();
                     case "largest" -> largest(first, second);
                     case "lowest-rate" -> rates().min();
@@ -217,6 +219,15 @@ record MarkdownReport(Recording recording, Profile profile) {
 
     private Optional<String> largest(String figure, String side) {
         return join(differing(figure, side).stream().limit(MAX_LISTED_ROWS).map(Comparison::text), ", ");
+    }
+
+    /** Lists the rows that the summaries omit, with their throughput ratios. */
+    private Optional<String> disturbedRows() {
+        Stream<String> rows = recording.rows().stream()
+                .filter(recording::isDisturbed)
+                .flatMap(row -> recording.ratio(row, Figure.PER_SECOND).stream()
+                        .map(ratio -> new Comparison(row, ratio).text()));
+        return join(rows, ", ");
     }
 
     private Spread rates() {

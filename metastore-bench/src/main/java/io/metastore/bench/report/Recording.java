@@ -27,6 +27,9 @@ final class Recording {
     /** The number of rows that the resource figures cover. Absent from older recordings. */
     static final String RESOURCE_ROWS = "resource_rows";
 
+    /** If etcd's fastest round of a row exceeds its slowest by more than this factor, the machine was disturbed. */
+    static final int DISTURBANCE_FACTOR = 3;
+
     private static final long FORMAT = 1;
 
     /** A row and its ratio. */
@@ -197,9 +200,17 @@ final class Recording {
         return samples(row).ratios(OURS, ETCD, figure::in);
     }
 
-    /** Returns the ratio of every row that has one, except for the throughput of the row with a fixed rate. */
+    /** Judges by etcd's rounds alone, so that a slow round of MetaStore cannot remove a row from the summaries. */
+    boolean isDisturbed(String row) {
+        return spread(row, ETCD, Figure.PER_SECOND)
+                .filter(rate -> rate.max() > DISTURBANCE_FACTOR * rate.min())
+                .isPresent();
+    }
+
+    /** Returns the ratio of every undisturbed row that has one, except for the throughput of the fixed-rate row. */
     List<Comparison> comparisons(Figure figure) {
         return rows().stream()
+                .filter(row -> !isDisturbed(row))
                 .filter(row -> !(row.equals(ReportScenarios.FIXED_RATE) && figure.equals(Figure.PER_SECOND)))
                 .flatMap(row -> ratio(row, figure).map(ratio -> new Comparison(row, ratio)).stream())
                 .toList();

@@ -5,6 +5,7 @@ import io.metastore.bench.compare.SmokeCommand;
 import io.metastore.bench.load.LoadCommand;
 import io.metastore.bench.production.CapacityCommand;
 import io.metastore.bench.production.CutoverCommand;
+import io.metastore.bench.production.PlotCommand;
 import io.metastore.bench.production.ProductionCommand;
 import io.metastore.bench.production.StandbyImpactCommand;
 import io.metastore.bench.production.StandbyLagCommand;
@@ -21,6 +22,7 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true,
         subcommands = {
             ProductionCommand.class,
+            PlotCommand.class,
             CapacityCommand.class,
             CutoverCommand.class,
             StandbyLagCommand.class,

@@ -8,6 +8,7 @@ import io.metastore.bench.measure.Samples;
 import io.metastore.bench.runner.Rounds;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,7 +127,15 @@ public final class ProductionCommand extends DriverCommand {
     @Option(names = "--short", description = "a functional check with a tenth of the data and durations")
     private boolean shortForm;
 
+    @Option(names = "--json", description = "file for the figures of every round, which the plot command reads")
+    private @Nullable Path json;
+
     private void checkOptions() {
+        if (json != null
+                && (Files.isDirectory(json)
+                        || !Files.isDirectory(json.toAbsolutePath().getParent()))) {
+            throw new IllegalArgumentException("--json must name a file in an existing directory, not " + json);
+        }
         if (rounds < 1) {
             throw new IllegalArgumentException("--rounds must be at least 1, not " + rounds);
         }
@@ -173,6 +182,9 @@ public final class ProductionCommand extends DriverCommand {
             }
         });
         out.print(Markdown.list(notes) + Markdown.list(failures) + new ProductionTable(samples).toMarkdown());
+        if (json != null) {
+            new ProductionRecord(notes, failures, samples).write(json);
+        }
         return failures.isEmpty() ? 0 : 1;
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.ChartStyle;
 import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.scenario.Profile;
 import java.awt.BasicStroke;
@@ -30,8 +31,7 @@ enum Plot {
     private static final int HEIGHT = 420;
 
     static {
-        // Charts must render on machines without a display.
-        System.setProperty("java.awt.headless", "true");
+        ChartStyle.renderWithoutDisplay();
     }
 
     /** One series of a chart. The lists have equal length. */
@@ -41,7 +41,7 @@ enum Plot {
         }
 
         Color color() {
-            return server.equals(Recording.OURS) ? new Color(0x1f, 0x5f, 0xa8) : new Color(0xd9, 0x6b, 0x0b);
+            return server.equals(Recording.OURS) ? ChartStyle.METASTORE : ChartStyle.ETCD;
         }
     }
 

@@ -3,6 +3,7 @@ package io.metastore.bench.production;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.bench.CommandRun;
+import io.metastore.bench.measure.Spread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,6 +59,27 @@ class ProductionCommandTest {
 
         assertThat(run.exitCode()).isOne();
         assertThat(run.out()).contains("round 1 etcd FAILED: load: no leader", "| not measured | 700 | - |");
+    }
+
+    @Test
+    void recordsEveryRoundAndEveryFailure() throws IOException {
+        Path json = dir.resolve("run.json");
+
+        run("[ $n = 4 ] && { echo 'no leader' >&2; exit 1; }; echo load-ms $n", "--rounds=2", "--json=" + json);
+
+        ProductionRecord recorded = ProductionRecord.read(json);
+        assertThat(recorded.samples().spread("metastore", "load-ms")).isEqualTo(Spread.of(2, 3));
+        assertThat(recorded.samples().spread("etcd", "load-ms")).isEqualTo(Spread.of(1));
+        assertThat(recorded.failures()).containsExactly("round 2 etcd FAILED: no leader");
+        assertThat(recorded.conditions()).anyMatch(condition -> condition.startsWith("load: 5000 objects"));
+    }
+
+    @Test
+    void rejectsARecordInAMissingDirectoryBeforeMeasuring() throws IOException {
+        CommandRun run = run("", "--json=" + dir.resolve("missing/run.json"));
+
+        assertThat(run.err()).contains("--json must name a file in an existing directory");
+        assertThat(dir.resolve("driver.calls")).doesNotExist();
     }
 
     @Test

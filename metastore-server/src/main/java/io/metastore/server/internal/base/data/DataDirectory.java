@@ -7,27 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * A member's data directory, locked by one process at a time.
- *
- * <pre>
- * member/lock        locked while a process uses the directory
- * member/identity    cluster ID, member ID and format version
- * member/history     the identity of the history that the data belongs to
- * member/new         exists until the member serves for the first time, see {@link StartMarks}
- * member/lost, removed, superseded    see {@link StopMark}
- * member/forced      exists if the latest start had --force-new-cluster, even if it was refused
- * member/snap        an empty file that makes etcd fail here, see {@link EtcdGuard}
- * member/wal/        empty; k3s and RKE2 take it as the sign of an initialized member
- * member/imported    exists if the member was imported from etcd
- * member/state/      the state database
- * member/raft/       log/ (or a symlink to it), meta/, snapshot/; see {@link LogLocation}
- * restoring/         exists while a snapshot restore is incomplete
- * importing/         exists while an import from etcd is incomplete
- * member.old-N/      an earlier member directory that an automatic member has set aside
- * member.etcd/       etcd's member directory, kept after an import
- * </pre>
- */
+/** A member's data directory, locked by one process at a time. docs/internals/storage-format.md lists its files. */
 public final class DataDirectory implements AutoCloseable {
     private static final String IDENTITY = "identity";
 

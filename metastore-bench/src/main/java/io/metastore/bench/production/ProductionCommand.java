@@ -131,9 +131,7 @@ public final class ProductionCommand extends DriverCommand {
     private @Nullable Path json;
 
     private void checkOptions() {
-        if (json != null
-                && (Files.isDirectory(json)
-                        || !Files.isDirectory(json.toAbsolutePath().getParent()))) {
+        if (json != null && (Files.isDirectory(json) || !Files.isDirectory(json.resolveSibling(".")))) {
             throw new IllegalArgumentException("--json must name a file in an existing directory, not " + json);
         }
         if (rounds < 1) {

@@ -6,7 +6,6 @@ import static io.metastore.bench.production.ProductionTable.METASTORE;
 import io.metastore.bench.measure.ChartStyle;
 import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.Samples;
-import io.metastore.bench.measure.Spread;
 import java.awt.Color;
 import java.awt.Font;
 import java.awt.Graphics2D;
@@ -19,38 +18,43 @@ import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.HorizontalBarChart;
 import org.knowm.xchart.style.Styler;
 
-/** Draws the headline figures of a {@code production} run, each in a panel with a bar for etcd and for MetaStore. */
-record ProductionPlot(Samples samples) {
+/** Draws the headline figures of {@code production} runs, each in a panel with a bar for etcd and for MetaStore. */
+record ProductionPlot(List<Samples> runs) {
     private static final int COLUMNS = 3;
     private static final int PANEL_WIDTH = 340;
     private static final int PANEL_HEIGHT = 130;
 
-    record Panel(String figure, String title) {}
+    private record Headline(String figure, String title) {}
+
+    /** The medians of one figure, both from the same run. */
+    record Panel(String title, double etcd, double metastore) {}
 
     /** Each row has one subject: a new cluster, a warm one, its costs, and a killed leader. */
-    private static final List<Panel> PANELS = List.of(
-            new Panel("first-calls-per-s", "Calls in the first second (more is better)"),
-            new Panel("update-p50-ms", "New cluster: update p50, ms"),
-            new Panel("update-p99-ms", "New cluster: update p99, ms"),
-            new Panel("warm-update-p50-ms", "Warm: update p50, ms"),
-            new Panel("warm-update-p99-ms", "Warm: update p99, ms"),
-            new Panel("warm-read-p99-ms", "Warm: read p99, ms"),
-            new Panel("warm-millicores", "Warm: CPU per member, millicores"),
-            new Panel("warm-rss-mib", "Warm: RSS per member, MiB"),
-            new Panel("next-lists-ms", "List of all objects, ms"),
-            new Panel("peak-updates-per-s", "Peak updates per second (more is better)"),
-            new Panel("leader-kill-errors", "Leader killed: failed calls"),
-            new Panel("leader-kill-slowest-ms", "Leader killed: slowest call, ms"));
+    private static final List<Headline> HEADLINES = List.of(
+            new Headline("first-calls-per-s", "Calls in the first second (more is better)"),
+            new Headline("update-p50-ms", "New cluster: update p50, ms"),
+            new Headline("update-p99-ms", "New cluster: update p99, ms"),
+            new Headline("warm-update-p50-ms", "Warm: update p50, ms"),
+            new Headline("warm-update-p99-ms", "Warm: update p99, ms"),
+            new Headline("warm-read-p99-ms", "Warm: read p99, ms"),
+            new Headline("warm-millicores", "Warm: CPU per member, millicores"),
+            new Headline("warm-rss-mib", "Warm: RSS per member, MiB"),
+            new Headline("next-lists-ms", "List of all objects, ms"),
+            new Headline("peak-updates-per-s", "Peak updates per second (more is better)"),
+            new Headline("leader-kill-errors", "Leader killed: failed calls"),
+            new Headline("leader-kill-slowest-ms", "Leader killed: slowest call, ms"));
 
-    /** Returns the panels whose figure was measured on both servers. */
+    /** Takes each figure from the first run that measured it on both servers, and omits it if none did. */
     List<Panel> panels() {
-        return PANELS.stream()
-                .filter(panel -> isMeasured(ETCD, panel) && isMeasured(METASTORE, panel))
+        return HEADLINES.stream()
+                .flatMap(headline -> runs.stream()
+                        .map(run -> new Panel(
+                                headline.title(),
+                                run.spread(ETCD, headline.figure()).median(),
+                                run.spread(METASTORE, headline.figure()).median()))
+                        .filter(panel -> !Double.isNaN(panel.etcd()) && !Double.isNaN(panel.metastore()))
+                        .limit(1))
                 .toList();
-    }
-
-    private boolean isMeasured(String server, Panel panel) {
-        return !samples.spread(server, panel.figure()).equals(Spread.NONE);
     }
 
     /** Needs at least one panel. */
@@ -72,7 +76,7 @@ record ProductionPlot(Samples samples) {
         return png.toByteArray();
     }
 
-    private HorizontalBarChart chart(Panel panel) {
+    private static HorizontalBarChart chart(Panel panel) {
         HorizontalBarChart chart = new HorizontalBarChart(PANEL_WIDTH, PANEL_HEIGHT);
         chart.setTitle(panel.title());
         chart.getStyler()
@@ -87,14 +91,14 @@ record ProductionPlot(Samples samples) {
                 .setLegendBorderColor(Color.WHITE)
                 .setChartBackgroundColor(Color.WHITE)
                 .setPlotBorderVisible(false);
-        addBar(chart, "etcd", samples.spread(ETCD, panel.figure()), ChartStyle.ETCD);
-        addBar(chart, "MetaStore", samples.spread(METASTORE, panel.figure()), ChartStyle.METASTORE);
+        addBar(chart, "etcd", panel.etcd(), ChartStyle.ETCD);
+        addBar(chart, "MetaStore", panel.metastore(), ChartStyle.METASTORE);
         return chart;
     }
 
     /** The legend states the median, because a bar can be too short for a label. */
-    private static void addBar(HorizontalBarChart chart, String server, Spread spread, Color color) {
-        chart.addSeries(server + " " + Numbers.text(spread.median()), List.of(spread.median()), List.of(""))
+    private static void addBar(HorizontalBarChart chart, String server, double median, Color color) {
+        chart.addSeries(server + " " + Numbers.text(median), List.of(median), List.of(""))
                 .setFillColor(color);
     }
 }

@@ -41,13 +41,14 @@ class PlotCommandTest {
     }
 
     @Test
-    void omitsAFigureThatOneServerLacks() {
-        samples.add("etcd", Map.of("warm-rss-mib", 100, "leader-kill-errors", 29));
-        samples.add("metastore", Map.of("warm-rss-mib", Double.NaN, "leader-kill-errors", 0));
+    void neverComparesFiguresFromDifferentRuns() {
+        samples.add("etcd", Map.of("warm-rss-mib", 100, "leader-kill-errors", 1));
+        Samples second = new Samples();
+        second.add("etcd", Map.of("leader-kill-errors", 29));
+        second.add("metastore", Map.of("warm-rss-mib", 200, "leader-kill-errors", 0));
 
-        assertThat(new ProductionPlot(samples).panels())
-                .extracting(ProductionPlot.Panel::figure)
-                .containsExactly("leader-kill-errors");
+        assertThat(new ProductionPlot(List.of(samples, second)).panels())
+                .containsExactly(new ProductionPlot.Panel("Leader killed: failed calls", 29, 0));
     }
 
     @Test

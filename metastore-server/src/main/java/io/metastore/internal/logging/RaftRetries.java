@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes the warnings and errors that jraft logs for every retry to an unreachable peer and for normal elections. The
- * peer network logs each state change once, with its cause.
+ * Recognizes the warnings and errors that jraft logs for every retry to an unreachable peer and for normal elections,
+ * including one that a shutdown interrupts. The peer network logs each state change once, with its cause.
  */
 public final class RaftRetries {
     private static final List<String> ROUTINE = List.of(
@@ -33,13 +33,30 @@ public final class RaftRetries {
 
     private RaftRetries() {}
 
+    /**
+     * Whether jraft threw this because it sent a request after its shutdown. An election releases the node lock before it requests
+     * votes, and does not notice a shutdown in between. That happens when all members stop at once.
+     */
+    public static boolean isSendAfterShutdown(String logger, @Nullable Object thrown) {
+        return isJraft(logger)
+                && thrown instanceof IllegalStateException stopped
+                && "Client service is uninitialized.".equals(stopped.getMessage());
+    }
+
     public static boolean isRoutine(
             String logger, boolean isError, String format, @Nullable Object @Nullable [] arguments) {
-        return logger.startsWith("com.alipay.sofa.jraft")
+        if (arguments != null && Arrays.stream(arguments).anyMatch(argument -> isSendAfterShutdown(logger, argument))) {
+            return true;
+        }
+        return isJraft(logger)
                 && (ROUTINE.stream().anyMatch(format::contains)
                         // A new leader commits its configuration first, and can be stopped or deposed before that.
                         || (format.startsWith("Fail to run ConfigurationChangeDone")
                                 && Arrays.toString(arguments).contains("Leader stepped down"))
                         || (!isError && ROUTINE_STATUSES.stream().anyMatch(Arrays.toString(arguments)::contains)));
+    }
+
+    private static boolean isJraft(String logger) {
+        return logger.startsWith("com.alipay.sofa.jraft");
     }
 }

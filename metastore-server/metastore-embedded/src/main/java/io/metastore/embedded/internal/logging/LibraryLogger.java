@@ -198,7 +198,7 @@ final class LibraryLogger extends org.slf4j.helpers.MarkerIgnoringBase {
 
     @Override
     public void error(String message, @Nullable Throwable thrown) {
-        if (isRoutine(true, message)) {
+        if (RaftRetries.isSendAfterShutdown(getName(), thrown) || isRoutine(true, message)) {
             target.debug(message, thrown);
         } else {
             target.error(message, thrown);

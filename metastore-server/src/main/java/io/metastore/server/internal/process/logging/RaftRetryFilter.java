@@ -20,7 +20,8 @@ final class RaftRetryFilter extends TurboFilter {
             @Nullable Throwable thrown) {
         boolean routine = format != null
                 && level.isGreaterOrEqual(Level.WARN)
-                && RaftRetries.isRoutine(logger.getName(), !level.equals(Level.WARN), format, arguments);
+                && (RaftRetries.isRoutine(logger.getName(), !level.equals(Level.WARN), format, arguments)
+                        || RaftRetries.isSendAfterShutdown(logger.getName(), thrown));
         return routine ? FilterReply.DENY : FilterReply.NEUTRAL;
     }
 }

@@ -160,7 +160,7 @@ public enum Flag {
             CLUSTER_STATE,
             "initial-cluster-state",
             "new",
-            "'new', 'existing' or 'auto'; ignored once data exists. With 'auto', a member without data joins a running cluster, or founds one if no initial member has data."),
+            "How a member without data starts: 'new', 'existing' or 'auto'. With 'auto', it joins a running cluster, or founds one if no initial member has data."),
     INITIAL_CLUSTER_TOKEN(
             CLUSTERING,
             TEXT,

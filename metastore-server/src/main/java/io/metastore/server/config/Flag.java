@@ -378,7 +378,7 @@ public enum Flag {
             TEXT,
             "distributed-tracing-address",
             "localhost:4317",
-            "Host and port of the collector's OTLP/gRPC receiver."),
+            "The collector's OTLP/gRPC receiver, as host:port or unix:///path."),
     DISTRIBUTED_TRACING_SERVICE_NAME(
             TRACING, TEXT, "distributed-tracing-service-name", "etcd", "Name of the service in traces."),
     DISTRIBUTED_TRACING_INSTANCE_ID(

@@ -63,9 +63,6 @@ final class Contexts {
         this.endsSessions = workloads && first.isServer();
         this.boringSsl = jdkOnly ? null : first;
         this.jdk = jdkOnly ? first : null;
-        if (!jdkOnly && receivesCertificates && first.isServer()) {
-            this.jdk = build(SslProvider.JDK); // serves HTTP clients, so an error must not wait for the first of them
-        }
         this.sessionsBeganAt = System.nanoTime();
     }
 
@@ -80,7 +77,10 @@ final class Contexts {
         return boringSsl;
     }
 
-    /** Built on first use, unless the port requires client certificates. */
+    /**
+     * Built on first use: Netty's first JDK server context loads Bouncy Castle's provider, which would lengthen a start by half.
+     * No error in the files waits for that, because both providers get the same key and trust managers and no key store.
+     */
     synchronized SslContext jdk() {
         if (endsSessions) {
             endOldSessions();

@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import org.jspecify.annotations.Nullable;
 
 /** Reflective access to private members of jraft. Callers look them up at startup, so an incompatible version fails there. */
 public final class JraftInternals {
@@ -54,9 +55,9 @@ public final class JraftInternals {
         }
     }
 
-    static void invoke(Method method, Object owner, Object... arguments) {
+    static @Nullable Object invoke(Method method, Object owner, Object... arguments) {
         try {
-            method.invoke(owner, arguments);
+            return method.invoke(owner, arguments);
         } catch (InvocationTargetException e) {
             throw new IllegalStateException(method.getName() + " failed", e.getCause());
         } catch (IllegalAccessException e) {

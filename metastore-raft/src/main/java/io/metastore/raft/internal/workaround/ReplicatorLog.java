@@ -2,16 +2,14 @@ package io.metastore.raft.internal.workaround;
 
 import static io.metastore.raft.internal.workaround.JraftInternals.field;
 import static io.metastore.raft.internal.workaround.JraftInternals.get;
+import static io.metastore.raft.internal.workaround.JraftInternals.invoke;
 import static io.metastore.raft.internal.workaround.JraftInternals.method;
 
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.storage.LogManager;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import com.alipay.sofa.jraft.storage.impl.LogManagerImpl;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
@@ -20,39 +18,29 @@ import org.jspecify.annotations.Nullable;
  * releasing it. If a snapshot compacts the entry in between, jraft takes the log for corrupt and stops the leader. Here
  * such an entry is only absent, so the replicator sends the snapshot.
  */
-final class ReplicatorLog implements InvocationHandler {
+final class ReplicatorLog extends ForwardingLogManager {
     private final Method fromMemory = method(LogManagerImpl.class, "getEntryFromMemory", long.class);
-    private final LogManager log;
     private final Lock readLock;
     private final LogStorage storage;
 
     private ReplicatorLog(LogManager log) {
-        this.log = log;
+        super(log);
         this.readLock = (Lock) get(field(LogManagerImpl.class, "readLock"), log);
         this.storage = (LogStorage) get(field(LogManagerImpl.class, "logStorage"), log);
     }
 
     static LogManager of(LogManager log) {
-        return (LogManager) Proxy.newProxyInstance(
-                LogManager.class.getClassLoader(), new Class<?>[] {LogManager.class}, new ReplicatorLog(log));
+        return new ReplicatorLog(log);
     }
 
     @Override
-    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
-        try {
-            return method.getName().equals("getEntry") ? entry((long) arguments[0]) : method.invoke(log, arguments);
-        } catch (InvocationTargetException e) {
-            throw e.getTargetException();
-        }
-    }
-
-    private @Nullable LogEntry entry(long index) throws ReflectiveOperationException {
+    public @Nullable LogEntry getEntry(long index) {
         readLock.lock();
         try {
             if (index < log.getFirstLogIndex() || index > log.getLastLogIndex()) {
                 return null;
             }
-            if (fromMemory.invoke(log, index) instanceof LogEntry recent) {
+            if (invoke(fromMemory, log, index) instanceof LogEntry recent) {
                 return recent;
             }
         } finally {

@@ -110,7 +110,7 @@ public final class BodyBuilder {
                 append(other.parts[i], other.offsets[i], other.lengths[i]);
             }
         } else if (that instanceof SingleBody single) {
-            single.appendTo(this);
+            single.forEachPart(this::append);
         } else if (that.size() > 0) {
             byte[] bytes = that.toByteArray();
             append(bytes, 0, bytes.length);

@@ -59,7 +59,7 @@ public final class MvccStore implements AutoCloseable {
 
     /** The revision that the store would have after {@link #open}. */
     public static long revisionOf(StateExcerpt stored) {
-        return StoreState.storedRevision(stored.rows());
+        return StoreState.storedRevision(stored);
     }
 
     public OperationCounts operations() {

@@ -1,10 +1,10 @@
 package io.metastore.storage.engine.internal;
 
-import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.EngineReader;
 
 /**
  * The part of a stored state that tells how far it has advanced.
  *
  * @param rows the members, the small rows of the meta bucket, and the key of the newest history record
  */
-public record StateExcerpt(KvEngine rows) {}
+public record StateExcerpt(EngineReader rows) {}

@@ -2,7 +2,6 @@ package io.metastore.storage.mvcc.internal.compaction;
 
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
-import io.metastore.storage.mvcc.Compactor;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.HistoryCursor;
@@ -15,8 +14,8 @@ import java.util.List;
 /**
  * The physical phase of one compaction: scans history from the last compact revision to the new one
  * and removes each superseded put, and each tombstone below the new compact revision with its entry
- * in {@code kv}. A tombstone at that revision stays until the next compaction. Owned by the thread
- * that runs {@link Compactor}.
+ * in {@code kv}. A tombstone at that revision stays until the next compaction. Owned by the
+ * compaction thread.
  * <p>Progress is stored with every slice, so that after a crash nothing is counted as released
  * twice.
  *

@@ -4,6 +4,7 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.internal.StateExcerpt;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.Revision;
 import java.lang.invoke.MethodHandles;
@@ -46,7 +47,16 @@ public final class History {
 
     /** Main revision of the newest record, 0 if there is none. */
     public long newest() {
-        try (Cursor cursor = engine.reverseCursor(Bucket.REV, null, null)) {
+        return firstMain(engine.reverseCursor(Bucket.REV, null, null));
+    }
+
+    /** Like {@link #newest}. The excerpt holds no other record. */
+    public static long newestIn(StateExcerpt excerpt) {
+        return firstMain(excerpt.rows().cursor(Bucket.REV, null, null));
+    }
+
+    private static long firstMain(Cursor cursor) {
+        try (cursor) {
             return cursor.next() ? main(cursor.key()) : 0;
         }
     }

@@ -1,6 +1,5 @@
 package io.metastore.storage.mvcc.internal.record;
 
-import io.metastore.storage.mvcc.BodyBuilder;
 import io.metastore.storage.mvcc.ResponseBody;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -10,6 +9,11 @@ import java.util.Arrays;
  * The body of the most common response: one stored KeyValue, and a count of one.
  */
 public final class SingleBody implements ResponseBody {
+    /** Receives the stored bytes themselves, and must not change them. */
+    public interface PartConsumer {
+        void accept(byte[] bytes, int offset, int length);
+    }
+
     private static final byte KVS = (2 << 3) | 2;
     private static final byte[] COUNT_OF_ONE = {4 << 3, 1};
 
@@ -45,8 +49,10 @@ public final class SingleBody implements ResponseBody {
         target.write(COUNT_OF_ONE);
     }
 
-    public void appendTo(BodyBuilder body) {
-        body.raw(start).raw(buffer, offset, length).raw(COUNT_OF_ONE);
+    public void forEachPart(PartConsumer consumer) {
+        consumer.accept(start, 0, start.length);
+        consumer.accept(buffer, offset, length);
+        consumer.accept(COUNT_OF_ONE, 0, COUNT_OF_ONE.length);
     }
 
     @Override

@@ -2,7 +2,9 @@ package io.metastore.storage.mvcc.internal.txn;
 
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineException;
+import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.internal.StateExcerpt;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
 import io.metastore.storage.mvcc.internal.cache.InlineValues;
@@ -273,18 +275,20 @@ public final class StoreState {
     private void loadRevisions() {
         compactedRevision = storedCompaction(engine);
         pins.reset(compactedRevision);
-        currentRevision = storedRevision(engine);
+        currentRevision = storedRevision(engine, history.newest());
     }
 
     /** The revision of the stored state, without the chunks of an unfinished batch. */
-    public static long storedRevision(KvEngine engine) {
-        long[] staged = Meta.STAGED.read(engine, 0, 0);
-        return staged[1] > 0
-                ? staged[0]
-                : Math.max(1, Math.max(new History(engine).newest(), storedCompaction(engine)));
+    public static long storedRevision(StateExcerpt excerpt) {
+        return storedRevision(excerpt.rows(), History.newestIn(excerpt));
     }
 
-    private static long storedCompaction(KvEngine engine) {
+    private static long storedRevision(EngineReader engine, long newestRecord) {
+        long[] staged = Meta.STAGED.read(engine, 0, 0);
+        return staged[1] > 0 ? staged[0] : Math.max(1, Math.max(newestRecord, storedCompaction(engine)));
+    }
+
+    private static long storedCompaction(EngineReader engine) {
         return Math.max(
                 Meta.SCHEDULED_COMPACTION.read(engine, NEVER_COMPACTED)[0],
                 Meta.FINISHED_COMPACTION.read(engine, NEVER_COMPACTED)[0]);

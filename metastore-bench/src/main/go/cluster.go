@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,7 +27,8 @@ type cluster struct {
 type member struct {
 	name, clientAddress, peerAddress string
 	process                          *process
-	joins                            bool // whether it was added to the running cluster
+	joins                            bool     // whether it was added to the running cluster
+	prefix                           []string // a program that runs the server, with its options
 }
 
 func newCluster(t *testbed, namePrefix string, size int, command []string) (c *cluster, err error) {
@@ -95,7 +97,8 @@ func (c *cluster) start(members ...*member) error {
 
 func (c *cluster) launchMembers(members []*member) (err error) {
 	for _, m := range members {
-		if m.process, err = c.launch(m.name, c.command[0], c.flags(m)...); err != nil {
+		command := slices.Concat(m.prefix, c.command[:1], c.flags(m))
+		if m.process, err = c.launch(m.name, command[0], command[1:]...); err != nil {
 			return err
 		}
 		if c.cgroup != "" {

@@ -117,6 +117,10 @@ func (r *round) measureChange(change leaderChange, prefix string) ([]*callLog, e
 }
 
 func (r *round) moveLeader(leader *member) error {
+	return r.transferLeadership(leader, r.cluster.without(leader)[0])
+}
+
+func (r *round) transferLeadership(leader, successor *member) error {
 	client, err := r.cluster.connect(leader)
 	if err != nil {
 		return err
@@ -124,7 +128,7 @@ func (r *round) moveLeader(leader *member) error {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	target, err := client.Status(ctx, r.cluster.without(leader)[0].clientURL())
+	target, err := client.Status(ctx, successor.clientURL())
 	if err == nil {
 		_, err = client.MoveLeader(ctx, target.Header.MemberId)
 	}

@@ -13,7 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// round runs phases on one cluster. docs/benchmarks.md describes them.
+// round runs phases on one cluster. docs/internals/benchmark-method.md describes them.
 type round struct {
 	registry
 	cluster       *cluster
@@ -65,7 +65,7 @@ func runRound(t *testbed, o options) error {
 		"snapshot": r.snapshot, "revoke": r.revoke, "delete": r.deleteRange, "overload": r.overload,
 		"fill": r.fill, "churn": r.churn, "footprint": r.footprint, "walk": r.walk, "keys": r.keys, "hash": r.hash,
 		"small-compaction": r.smallCompaction, "hash-amid-compactions": r.hashAmidCompactions,
-		"reboot": r.reboot, "replace": r.replace, "soak": r.soak, "crowded": r.crowded,
+		"reboot": r.reboot, "replace": r.replace, "soak": r.soak, "crowded": r.crowded, "slow-disk": r.slowDisk,
 	}
 	for _, change := range r.leaderChanges() {
 		phases[change.name] = func() error { return r.repeatChange(change) }

@@ -71,6 +71,7 @@ public final class ProductionCommand extends DriverCommand {
                 case "idle" -> Stream.of("pause", "idle");
                 case "load" -> Stream.of("load", "fill");
                 case "warm" -> Stream.of("warm", "crowded", "soak");
+                case "restart" -> Stream.of("restart", "slow-disk");
                 default -> Stream.of(phase);
             })
             .toList();
@@ -96,7 +97,8 @@ public final class ProductionCommand extends DriverCommand {
 
     @Option(
             names = "--seconds",
-            description = "duration of the steady, warm, crowded and soak phases (${DEFAULT-VALUE})")
+            description =
+                    "duration of the steady, warm, crowded and soak phases, and of each half of slow-disk (${DEFAULT-VALUE})")
     private int seconds = 40;
 
     @Option(names = "--members", description = "members of each cluster (${DEFAULT-VALUE})")
@@ -116,16 +118,16 @@ public final class ProductionCommand extends DriverCommand {
     @Option(
             names = "--phases",
             split = ",",
-            description =
-                    "any of ${DEFAULT-VALUE}, which are the default, or elections for the last four;"
-                            + " snapshot, scans, lists, reconnect, revoke,"
-                            + " delete, writes and overload, or heavy for these eight; or all for both."
-                            + " For large stores: footprint, walk, keys, hash, small-compaction, hash-amid-compactions, reboot,"
-                            + " churn and replace, or large for these nine. They imply fill, which replaces load."
-                            + " Other phases that read objects imply load. Warm implies age, which continues steady to two minutes."
-                            + " The phase pause waits 6 s after the start. The phase soak adds clients that come and go to the"
-                            + " steady load, and samples the memory twelve times."
-                            + " The phase crowded is the steady load beside two busy programs per core; it follows age, if selected.")
+            description = "any of ${DEFAULT-VALUE}, which are the default, or elections for the last four;"
+                    + " snapshot, scans, lists, reconnect, revoke,"
+                    + " delete, writes and overload, or heavy for these eight; or all for both."
+                    + " For large stores: footprint, walk, keys, hash, small-compaction, hash-amid-compactions, reboot,"
+                    + " churn and replace, or large for these nine. They imply fill, which replaces load."
+                    + " Other phases that read objects imply load. Warm implies age, which continues steady to two minutes."
+                    + " The phase pause waits 6 s after the start. The phase soak adds clients that come and go to the"
+                    + " steady load, and samples the memory twelve times."
+                    + " The phase crowded is the steady load beside two busy programs per core; it follows age, if selected."
+                    + " The phase slow-disk is the steady load while strace delays each fsync of the leader by 200 ms.")
     private List<String> phases = new ArrayList<>(BASIC_PHASES);
 
     @Option(names = "--short", description = "a functional check with a tenth of the data and durations")
@@ -216,6 +218,7 @@ public final class ProductionCommand extends DriverCommand {
                 || phases.contains("list")
                 || phases.contains("crowded")
                 || phases.contains("soak")
+                || phases.contains("slow-disk")
                 || phases.stream().anyMatch(HEAVY_PHASES::contains);
         boolean fills = phases.contains("fill") || phases.stream().anyMatch(LARGE_PHASES::contains);
         List<String> selected = PHASES.stream()

@@ -127,6 +127,21 @@ class ProductionCommandTest {
     }
 
     @Test
+    void slowDiskPhaseReportsEachMemberBesideItsFailedCalls() throws IOException {
+        CommandRun run = run(
+                "echo slow-disk-follower-update-p50-ms $n; echo slow-disk-leader-errors 0",
+                "--rounds=1",
+                "--phases=slow-disk");
+
+        assertThat(Files.readAllLines(dir.resolve("driver.calls")))
+                .hasSize(2)
+                .allMatch(call -> call.contains(" --phases=load,slow-disk "));
+        assertThat(run.out())
+                .contains("| Through the follower: update p50, ms | 1.00 | 2.00 | 2.00 |")
+                .contains("| Through the leader: failed calls | 0 | 0 | - |");
+    }
+
+    @Test
     void comparesHeavyPhasesWithABaselineAtTheGivenSize() throws IOException {
         CommandRun run = run(
                 "echo scans-read-p99-ms $n",

@@ -91,9 +91,11 @@ record MarkdownReport(Recording recording, Profile profile) {
                     case "disturbance-factor" -> Recording.DISTURBANCE_FACTOR;
                     case "count" -> differing(first, second).size();
                     case "largest" -> largest(first, second);
-                    case "lowest-rate" -> rates().min();
-                    case "median-rate" -> rates().median();
-                    case "highest-rate" -> rates().max();
+                    case "range" -> range(recording.comparisons(new Figure(first)));
+                    case "own-client-range" -> range(throughputs(false));
+                    case "jetcd-range" -> range(throughputs(true));
+                    case "brief-rows" ->
+                        throughputs(false).stream().filter(this::isBrief).count();
                     case "variation" -> variation();
                     // Formats
                     case "upper" -> first.toUpperCase(Locale.ROOT);
@@ -194,12 +196,26 @@ record MarkdownReport(Recording recording, Profile profile) {
     /** Reads the duration from a recorded command, because the profile may have changed since the recording. */
     private Optional<String> duration(String rowPrefix) {
         return recording.rows().stream()
-                .filter(row -> row.startsWith(rowPrefix) && !row.endsWith("-jetcd"))
-                .flatMap(row -> SECONDS_OPTION
-                        .matcher(recording.command(row).orElse(""))
-                        .results())
-                .map(seconds -> seconds.group(1) + " seconds per round")
+                .filter(row -> row.startsWith(rowPrefix) && !usesJetcd(row))
+                .flatMap(this::seconds)
+                .map(seconds -> seconds + " seconds per round")
                 .findFirst();
+    }
+
+    /** Empty for a row that runs a fixed number of operations. */
+    private Stream<String> seconds(String row) {
+        return SECONDS_OPTION
+                .matcher(recording.command(row).orElse(""))
+                .results()
+                .map(option -> option.group(1));
+    }
+
+    private boolean isBrief(Comparison comparison) {
+        return seconds(comparison.row()).anyMatch(seconds -> Double.parseDouble(seconds) <= 1);
+    }
+
+    private static boolean usesJetcd(String row) {
+        return row.endsWith("-jetcd");
     }
 
     private boolean hasFailed(String row) {
@@ -230,10 +246,25 @@ record MarkdownReport(Recording recording, Profile profile) {
         return join(rows, ", ");
     }
 
-    private Spread rates() {
-        return Spread.of(recording.comparisons(Figure.PER_SECOND).stream()
-                .map(row -> row.ratio().median())
-                .toList());
+    private List<Comparison> throughputs(boolean throughJetcd) {
+        return recording.comparisons(Figure.PER_SECOND).stream()
+                .filter(comparison -> usesJetcd(comparison.row()) == throughJetcd)
+                .toList();
+    }
+
+    /** Summarizes the median ratios of the rows; empty if there is no row. */
+    private static Optional<Object> range(List<Comparison> rows) {
+        List<Double> ratios = rows.stream().map(row -> row.ratio().median()).toList();
+        Spread spread = Spread.of(ratios);
+        return when(
+                !rows.isEmpty(),
+                "%s to %s times etcd's, with a median of %s, and higher in %s of %s rows"
+                        .formatted(
+                                Numbers.text(spread.min()),
+                                Numbers.text(spread.max()),
+                                Numbers.text(spread.median()),
+                                ratios.stream().filter(ratio -> ratio > 1).count(),
+                                rows.size()));
     }
 
     /** Returns a table row for each number of rounds, with the range of the throughput ratios. */

@@ -75,24 +75,8 @@
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <test.compile.skip>${maven.test.skip}</test.compile.skip>
-    <!-- Unit tests that take seconds each. The integration profile runs them, and the default build runs all others. -->
-    <test.long>
-      *InterleavingTest, *PropertyTest,
-      CompactedFollowerTest, FastFailoverTest, FatalErrorTest, FollowerReadIndexPolicyTest, LogDamageTest, LogTruncationTest,
-      MembershipChangeTest, OldCopyTest, RaftStartTest, ReadQuorumTest, SlowFollowersTest, SnapshotInstallTest, SoleVoterTest,
-      CatchUpByKeyTest, KeyBrowserTest, KeyCountsTest, LessorTest, ModelTest, PrefixReaderTest, RocksEngineTest, SimulatorTest,
-      SlowReaderTest, WatchRegressionTest, WatchThreadsTest,
-      AbandonedCallsTest, AdmissionTest, AuditLogTest, BootstrapSimulationTest,
-      ChangedSettingsTest, ClientTlsTest, ClusterMetricsTest, ContinuousBackupTest, CopiesTest, DiskSpaceTest,
-      DowngradeTest, Http2ClientsTest, KnownClusterDifferencesTest, KnownDifferencesTest, LaggingFollowerTest, LeaderChangeTest, LeaderPriorityTest,
-      LivenessTest, LocalClusterTest, LostVolumesTest, MemberProfilesTest, MembershipTest, OneHistoryTest,
-      PeerConnectionsTest, PeerNetworkTest,
-      PeerTlsTest, RestrictedBucketTest, S3ConnectionTest, S3StorageTest, SnapshotStreamTest,
-      SourceAddressesTest, StandbyTest, WorkloadIdentityTest,
-      FailoverTest, JoinTest, MetaStoreLifecycleTest, RecipeFaultsTest, RemoteBuilderTest, RemoteContractTest, RetentionTest,
-      PeerIdentityTest, RecipeTest, RegistrationUpdateTest, RotationTest, TemporaryFilesTest, TestClusterTest,
-      CompactLoadTest, LoadCommandTest, LoadsTest, ReportCommandTest, ScenariosTest, WorkloadCommandTest
-    </test.long>
+    <!-- Selects unit tests by their tags; empty selects all. The integration profile runs the long ones. -->
+    <test.tags>!long</test.tags>
     <!-- Integration tests of the default build. The integration profile runs the others. -->
     <test.smoke>JetcdContractIT, LauncherIT, ShadedJarIT</test.smoke>
     <!-- Long integration tests of the server, which run only in the nightly profile. -->
@@ -489,10 +473,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
+            <groups>${test.tags}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
-            <excludes>
-              <exclude>**/*$*, ${test.long}</exclude>
-            </excludes>
             <statelessTestsetInfoReporter>
               <disable>${test.quiet}</disable>
             </statelessTestsetInfoReporter>
@@ -621,6 +603,7 @@
         <training.skip>false</training.skip>
         <test.itIncludes>**/*IT.java</test.itIncludes>
         <test.quiet>false</test.quiet>
+        <test.tags>long</test.tags>
       </properties>
       <build>
         <plugins>
@@ -629,12 +612,6 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <forkCount>2</forkCount>
-              <includes>
-                <include>${test.long}</include>
-              </includes>
-              <excludes>
-                <exclude>**/*$*</exclude>
-              </excludes>
               <redirectTestOutputToFile>true</redirectTestOutputToFile>
             </configuration>
           </plugin>
@@ -685,6 +662,7 @@
                   </goals>
                   <configuration>
                     <test>SimulatorTest,BootstrapSimulationTest,LivenessTest</test>
+                    <groups>long</groups>
                     <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
                     <reportNameSuffix>simulators</reportNameSuffix>
                     <systemPropertyVariables>
@@ -702,9 +680,6 @@
                   <configuration>
                     <groups>slow</groups>
                     <excludedGroups>nothing</excludedGroups>
-                    <excludes>
-                      <exclude>**/*$*</exclude>
-                    </excludes>
                     <reportNameSuffix>slow</reportNameSuffix>
                   </configuration>
                 </execution>
@@ -744,6 +719,18 @@
           </plugins>
         </pluginManagement>
       </build>
+    </profile>
+    <profile>
+      <!-- A unit test that -Dtest names runs whether it is short or long. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.tags/>
+      </properties>
     </profile>
     <profile>
       <!-- For test goals after a complete build. The test-compile phase then only lets the modules find each other's classes. -->

@@ -578,7 +578,7 @@
       </activation>
       <properties>
         <test.excludedGroups>nothing</test.excludedGroups>
-        <test.long>None</test.long>
+        <test.tags/>
         <test.itIncludes>**/*IT.java</test.itIncludes>
         <test.compiler/>
       </properties>

@@ -19,6 +19,8 @@
     <server.directory>${project.basedir}/..</server.directory>
     <!-- No earlier build has compiled this module, even with the prebuilt profile. -->
     <test.compile.skip>false</test.compile.skip>
+    <!-- The harness has unit tests of its own, short and long. -->
+    <test.tags/>
   </properties>
 
   <dependencies>
@@ -75,17 +77,10 @@
           <skipIfEmpty>true</skipIfEmpty>
         </configuration>
       </plugin>
-      <!-- The harness has unit tests of its own, short and long. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <includes combine.self="override">
-            <include>**/*Test.java</include>
-          </includes>
-          <excludes combine.self="override">
-            <exclude>**/*$*</exclude>
-          </excludes>
           <workingDirectory>${server.directory}</workingDirectory>
         </configuration>
       </plugin>
@@ -149,7 +144,6 @@
       </activation>
       <properties>
         <test.excludedGroups>nothing</test.excludedGroups>
-        <test.long>None</test.long>
         <test.itIncludes>**/*IT.java</test.itIncludes>
         <test.compiler/>
       </properties>

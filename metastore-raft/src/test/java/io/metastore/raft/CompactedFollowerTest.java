@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(90)
+@Tag("long")
 @Tag("member")
 class CompactedFollowerTest {
     private static final int ENTRY_BYTES = 64 << 10;

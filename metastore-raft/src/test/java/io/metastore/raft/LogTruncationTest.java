@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(90)
+@Tag("long")
 @Tag("member")
 class LogTruncationTest {
     private static final int ENTRIES = 20;

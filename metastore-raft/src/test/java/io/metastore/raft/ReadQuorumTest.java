@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The test responds to the heartbeats of ReadIndex rounds. Periodic heartbeats pass, so the leader does not step down. */
 @Timeout(90)
+@Tag("long")
 @Tag("member")
 class ReadQuorumTest {
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 @Timeout(60)
+@Tag("long")
 @Tag("member")
 class SoleVoterTest {
     private static final long ADDED = 1000;

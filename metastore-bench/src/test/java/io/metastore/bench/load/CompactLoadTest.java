@@ -9,11 +9,13 @@ import io.metastore.bench.driver.LoadTarget;
 import io.metastore.server.MetaStoreServer;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
+@Tag("long")
 class CompactLoadTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

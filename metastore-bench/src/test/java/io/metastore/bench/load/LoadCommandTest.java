@@ -6,6 +6,7 @@ import io.metastore.bench.CommandRun;
 import io.metastore.bench.FakeEtcd;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,6 +15,7 @@ import picocli.CommandLine;
 
 /** Runs every load briefly against a fake server, and checks that injected faults are reported. */
 @Timeout(60)
+@Tag("long")
 class LoadCommandTest {
     private static CommandRun load(FakeEtcd etcd, String command) {
         return load(etcd.endpoint(), command);

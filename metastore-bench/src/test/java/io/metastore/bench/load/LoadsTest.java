@@ -27,12 +27,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests loads with auth, TLS and the JSON gateway, and long-running calls. */
 @Timeout(60)
+@Tag("long")
 class LoadsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int VALUE_BYTES = 100;

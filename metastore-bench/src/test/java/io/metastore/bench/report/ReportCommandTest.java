@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import picocli.CommandLine;
 
 /** Renders a report from recorded figures, and runs the smallest profile against an embedded member. */
 @Timeout(60)
+@Tag("long")
 class ReportCommandTest {
     /** The headings of axfor/MetaStore's report, in order. */
     private static final List<String> HEADINGS = List.of(

@@ -23,12 +23,14 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the default scenarios briefly, on little data, against an embedded member. */
 @Timeout(180)
+@Tag("long")
 class ScenariosTest {
     private static final double SCALE = 0.03; // Scales the data down to two pages of a paginated list.
 

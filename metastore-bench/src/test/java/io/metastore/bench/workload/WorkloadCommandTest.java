@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import picocli.CommandLine;
 
 /** Runs every workload briefly against a fake server, and checks that injected faults are reported. */
 @Timeout(60)
+@Tag("long")
 class WorkloadCommandTest {
     @TempDir
     private Path dir;

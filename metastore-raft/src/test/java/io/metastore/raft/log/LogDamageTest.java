@@ -26,12 +26,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that recovery accepts the states that a crash can leave, and rejects corruption. */
 @Timeout(120)
+@Tag("long")
 class LogDamageTest {
 
     private static final int ENTRY = 100;

@@ -15,9 +15,11 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 
 /** Compares the log with a map after random sequences of changes and restarts. */
+@Tag("long")
 class SegmentedLogPropertyTest {
 
     private enum Action {

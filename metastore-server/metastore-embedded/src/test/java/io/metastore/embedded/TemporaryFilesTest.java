@@ -15,12 +15,14 @@ import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts delete old files from their temporary directory. */
+@Tag("long")
 class TemporaryFilesTest {
     private static final String SNAPSHOTS = "etcd_debugging_snap_save_total_duration_seconds_count";
 

@@ -3,9 +3,11 @@ package io.metastore.storage.engine;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In every interleaving, no thread holds the guard while the native memory may be freed. */
+@Tag("long")
 class NativeHandleGuardInterleavingTest {
     private static final int ORDERS = 200;
 

@@ -5,9 +5,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks interleavings of a keep-alive with the thread that expires leases. */
+@Tag("long")
 class ExpiryQueueInterleavingTest {
     private static final int ORDERS = 50;
     private static final long ID = 1;

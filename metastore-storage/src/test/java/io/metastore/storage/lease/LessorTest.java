@@ -13,10 +13,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
+@Tag("long")
+@net.jqwik.api.Tag("long")
 class LessorTest {
     private static final List<Long> IDS = List.of(1L, 2L, -1L, Long.MAX_VALUE);
 

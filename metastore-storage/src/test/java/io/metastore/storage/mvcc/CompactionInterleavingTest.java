@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.metastore.storage.engine.MemoryEngine;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The timing of a compaction must affect neither a watch that catches up by following its keys' versions nor the state
  * that replicas compare.
  */
+@Tag("long")
 class CompactionInterleavingTest {
     private static final KeyRange RANGE = KeyRange.ofPrefix(Key.of("a/"));
 

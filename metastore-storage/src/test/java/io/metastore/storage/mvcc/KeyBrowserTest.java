@@ -17,10 +17,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("long")
+@net.jqwik.api.Tag("long")
 class KeyBrowserTest {
     private static final Key EMPTY = Key.of("");
     private static final byte[] ALPHABET = {0, '/', '0', (byte) 0xff};

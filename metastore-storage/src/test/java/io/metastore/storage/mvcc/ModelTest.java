@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Applies seeded random commands and compares the store's responses with a naive model's at every readable revision.
  */
+@Tag("long")
+@net.jqwik.api.Tag("long")
 class ModelTest {
     private static final List<ByteString> KEYS = keys();
     private static final int MANY_KEYS = 1500;

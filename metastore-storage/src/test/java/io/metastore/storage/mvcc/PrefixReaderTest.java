@@ -14,8 +14,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
+@net.jqwik.api.Tag("long")
 class PrefixReaderTest {
     private StoreFixture store = new StoreFixture(new MemoryEngine());
 

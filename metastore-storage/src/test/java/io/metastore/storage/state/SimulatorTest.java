@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>Run other seeds with {@code -Dmetastore.simulator.firstSeed=S}, and more with {@code -Dmetastore.simulator.seeds=N}.
  */
+@Tag("long")
 class SimulatorTest {
     private static final long FIRST_SEED = Long.getLong("metastore.simulator.firstSeed", 1);
     private static final int REPLICAS = 3;

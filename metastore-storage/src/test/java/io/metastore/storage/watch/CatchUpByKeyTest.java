@@ -6,8 +6,10 @@ import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.WatchCreateRequest;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class CatchUpByKeyTest {
     private static final int EVENTS = 60;
 

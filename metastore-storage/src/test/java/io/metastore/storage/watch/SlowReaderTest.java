@@ -11,11 +11,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A client that stops reading uses bounded memory, delays no other client and loses no events. */
 @Timeout(60)
+@Tag("long")
 class SlowReaderTest {
     private static final int WRITES = 20_000;
     private static final String[] MANY_WRITES =

@@ -13,12 +13,14 @@ import java.util.concurrent.Executor;
 import org.jetbrains.kotlinx.lincheck.Actor;
 import org.jetbrains.kotlinx.lincheck.execution.ExecutionScenario;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The apply thread and a lane (a thread that delivers watch events) share no lock. {@link WatchHubPropertyTest}
  * interleaves their tasks; this test interleaves the steps within a task. Public for Lincheck.
  */
+@Tag("long")
 public class WatchHubInterleavingTest {
     private static final int ORDERS = 20;
     private static final WatchCreateRequest FROM_THIRD =

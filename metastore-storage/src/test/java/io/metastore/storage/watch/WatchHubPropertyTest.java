@@ -9,6 +9,7 @@ import net.jqwik.api.Tag;
  * Runs random writes, compactions, snapshots, slow clients and cancels in random task order. Each watcher must receive
  * exactly its events from history: in order, once, and in whole revisions.
  */
+@Tag("long")
 class WatchHubPropertyTest {
 
     @Property(tries = 150, shrinking = ShrinkingMode.OFF)

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests past etcd watch bugs against a real store. */
 @Timeout(60)
+@Tag("long")
 class WatchRegressionTest {
     private final ManualScheduler turns = new ManualScheduler();
     private final StoreHub store = new StoreHub(WatchConfig.forHeap(1L << 30), turns.executor());

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 
 /**
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * connect, stall and continue.
  */
 @Timeout(120)
+@Tag("long")
 class WatchThreadsTest {
     private static final int WRITES = 20_000;
     private static final int CLIENTS = 12;

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * allow every read.
  */
 @Timeout(90)
+@Tag("long")
 @Tag("member")
 class FollowerReadIndexPolicyTest {
 

@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The client must know which server, and which cluster, is behind each address. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class PeerIdentityTest {
     private final BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
 

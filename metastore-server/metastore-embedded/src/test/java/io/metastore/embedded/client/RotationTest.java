@@ -17,11 +17,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The application moves from the user blue to the user green, and an operator retires blue. */
+@Tag("long")
 class RotationTest {
     private static final Duration TTL = Duration.ofHours(1);
     private static final Credentials BLUE = new Credentials("blue", AuthAdmin.PASSWORD);

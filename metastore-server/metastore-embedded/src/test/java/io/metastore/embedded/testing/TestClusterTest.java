@@ -27,9 +27,11 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @MetaStoreTest(members = 3, auth = true, onDisk = true)
+@Tag("long")
 class TestClusterTest {
     @Test
     void partitionedLeaderLosesItsLockAndCatchesUpAfterHealing(TestCluster cluster) throws Exception {

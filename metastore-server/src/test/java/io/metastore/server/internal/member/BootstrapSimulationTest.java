@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * number, and {@code -Dseed=N -Dbootstrap.sequences=1} repeats one.
  */
 @Timeout(1200)
+@Tag("long")
 class BootstrapSimulationTest {
     private static final long SEED = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
     private static final int SEQUENCES = Integer.getInteger("bootstrap.sequences", 10_000);

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * with {@code -Dliveness.seeds=N}, starting at {@code -Dliveness.firstSeed=S}.
  */
 @Timeout(180)
+@Tag("long")
 @Tag("member")
 class LivenessTest {
 

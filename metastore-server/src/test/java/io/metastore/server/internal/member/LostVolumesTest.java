@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members that start without their data, with and without {@code --initial-cluster-state=auto}. */
+@Tag("long")
 @Tag("member")
 @Timeout(180)
 class LostVolumesTest extends VolumeScenario {

@@ -4,10 +4,12 @@ import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that no interleaving of two threads exceeds the capacity. Public for Lincheck. */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:3")
+@Tag("long")
 public class MemoryAccountInterleavingTest {
     private final MemoryAccount.Share share = new MemoryAccount(16).share(MemoryUse.EVENTS);
 

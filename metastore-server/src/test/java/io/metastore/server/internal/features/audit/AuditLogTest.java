@@ -35,12 +35,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the audit log when its disk blocks or fails. */
 @Timeout(60)
+@Tag("long")
 class AuditLogTest {
     /** The queue holds at least this many typical lines. */
     private static final int QUEUED_LINES = 120_000;

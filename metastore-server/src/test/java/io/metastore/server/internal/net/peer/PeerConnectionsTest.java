@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Peer connections through proxies, slow links and firewalls. */
 @Timeout(60)
+@Tag("long")
 class PeerConnectionsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final long CALLER = 1;

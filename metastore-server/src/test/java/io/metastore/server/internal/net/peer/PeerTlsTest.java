@@ -32,6 +32,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests mutual TLS between peers on the loopback interface, without Raft. */
 @Timeout(60)
+@Tag("long")
 class PeerTlsTest {
     private static final Duration BOUND = Duration.ofSeconds(20);
     private static final String MEMBER = "spiffe://example.org/etcd";

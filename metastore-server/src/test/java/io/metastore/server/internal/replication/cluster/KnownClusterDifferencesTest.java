@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The differences from etcd that docs/compatibility.md promises for a member that lacks its peers or a leader. */
 @Timeout(90)
+@Tag("long")
 @Tag("member")
 class KnownClusterDifferencesTest {
     @TempDir

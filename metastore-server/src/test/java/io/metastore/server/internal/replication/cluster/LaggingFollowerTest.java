@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@Tag("long")
 @Tag("member")
 class LaggingFollowerTest {
     private final CountDownLatch resumed = new CountDownLatch(1);

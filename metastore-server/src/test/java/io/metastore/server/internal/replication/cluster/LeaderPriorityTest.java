@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests leader priorities on three members. */
 @Timeout(180)
+@Tag("long")
 @Tag("member")
 class LeaderPriorityTest {
     private static final Duration BOUND = Duration.ofSeconds(60);

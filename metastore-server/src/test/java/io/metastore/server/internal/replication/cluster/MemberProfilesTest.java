@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Levels and capacities on running members. */
+@Tag("long")
 @Tag("member")
 @Timeout(120)
 class MemberProfilesTest {

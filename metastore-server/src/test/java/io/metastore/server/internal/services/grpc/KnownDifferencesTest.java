@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The differences from etcd that docs/compatibility.md promises, and that no test of a single service shows on a member. */
 @Timeout(60)
+@Tag("long")
 @Tag("member")
 class KnownDifferencesTest {
     @TempDir

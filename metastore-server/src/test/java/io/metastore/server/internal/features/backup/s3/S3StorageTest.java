@@ -22,11 +22,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Scripted responses that a real store rarely gives. */
 @Timeout(120)
+@Tag("long")
 class S3StorageTest {
     private static final Map<String, String> PROPERTIES =
             Map.of("aws.accessKeyId", "id", "aws.secretAccessKey", "secret", "aws.disableEc2Metadata", "true");

@@ -4,11 +4,11 @@ import static io.metastore.bench.production.ProductionTable.ETCD;
 import static io.metastore.bench.production.ProductionTable.METASTORE;
 
 import io.metastore.bench.measure.ChartStyle;
-import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.Samples;
 import java.awt.Color;
 import java.awt.Font;
 import java.awt.Graphics2D;
+import java.awt.RenderingHints;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,13 +16,14 @@ import java.util.List;
 import javax.imageio.ImageIO;
 import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.HorizontalBarChart;
-import org.knowm.xchart.style.Styler;
 
 /** Draws the headline figures of {@code production} runs, each in a panel with a bar for etcd and for MetaStore. */
 record ProductionPlot(List<Samples> runs) {
     private static final int COLUMNS = 3;
     private static final int PANEL_WIDTH = 340;
-    private static final int PANEL_HEIGHT = 130;
+    private static final int PANEL_HEIGHT = 140;
+    private static final int LEGEND_HEIGHT = 36;
+    private static final Font TEXT = new Font(Font.SANS_SERIF, Font.PLAIN, 13);
 
     private record Headline(String figure, String title) {}
 
@@ -62,13 +63,15 @@ record ProductionPlot(List<Samples> runs) {
         ChartStyle.renderWithoutDisplay();
         List<Panel> panels = panels();
         int rows = (panels.size() + COLUMNS - 1) / COLUMNS;
-        BufferedImage image = new BufferedImage(COLUMNS * PANEL_WIDTH, rows * PANEL_HEIGHT, BufferedImage.TYPE_INT_RGB);
+        BufferedImage image = new BufferedImage(
+                COLUMNS * PANEL_WIDTH, LEGEND_HEIGHT + rows * PANEL_HEIGHT, BufferedImage.TYPE_INT_RGB);
         Graphics2D graphics = image.createGraphics();
         graphics.setBackground(Color.WHITE);
         graphics.clearRect(0, 0, image.getWidth(), image.getHeight());
+        drawLegend(graphics, image.getWidth() / 2);
         for (int i = 0; i < panels.size(); i++) {
             BufferedImage panel = BitmapEncoder.getBufferedImage(chart(panels.get(i)));
-            graphics.drawImage(panel, i % COLUMNS * PANEL_WIDTH, i / COLUMNS * PANEL_HEIGHT, null);
+            graphics.drawImage(panel, i % COLUMNS * PANEL_WIDTH, LEGEND_HEIGHT + i / COLUMNS * PANEL_HEIGHT, null);
         }
         graphics.dispose();
         ByteArrayOutputStream png = new ByteArrayOutputStream();
@@ -76,29 +79,37 @@ record ProductionPlot(List<Samples> runs) {
         return png.toByteArray();
     }
 
+    /** XChart can only give each panel its own legend. */
+    private static void drawLegend(Graphics2D graphics, int center) {
+        graphics.setRenderingHint(RenderingHints.KEY_TEXT_ANTIALIASING, RenderingHints.VALUE_TEXT_ANTIALIAS_ON);
+        graphics.setFont(TEXT);
+        drawLegendEntry(graphics, center - 90, "etcd", ChartStyle.ETCD);
+        drawLegendEntry(graphics, center, "MetaStore", ChartStyle.METASTORE);
+    }
+
+    private static void drawLegendEntry(Graphics2D graphics, int x, String server, Color color) {
+        graphics.setColor(color);
+        graphics.fillRect(x, 10, 16, 16);
+        graphics.setColor(Color.BLACK);
+        graphics.drawString(server, x + 22, 23);
+    }
+
     private static HorizontalBarChart chart(Panel panel) {
         HorizontalBarChart chart = new HorizontalBarChart(PANEL_WIDTH, PANEL_HEIGHT);
         chart.setTitle(panel.title());
+        ChartStyle.usePlainNumbers(chart.getStyler());
         chart.getStyler()
-                .setAxisTicksVisible(false)
-                .setPlotGridLinesVisible(false)
+                .setYAxisTicksVisible(false)
+                .setPlotGridHorizontalLinesVisible(false)
+                .setAxisTickLabelsFont(TEXT)
                 .setXAxisMin(0.0);
         chart.getStyler()
-                .setChartTitleFont(new Font(Font.SANS_SERIF, Font.BOLD, 13))
-                .setLegendFont(new Font(Font.SANS_SERIF, Font.PLAIN, 13))
-                .setLegendPosition(Styler.LegendPosition.OutsideS)
-                .setLegendLayout(Styler.LegendLayout.Horizontal)
-                .setLegendBorderColor(Color.WHITE)
+                .setChartTitleFont(TEXT.deriveFont(Font.BOLD))
+                .setLegendVisible(false)
                 .setChartBackgroundColor(Color.WHITE)
                 .setPlotBorderVisible(false);
-        addBar(chart, "etcd", panel.etcd(), ChartStyle.ETCD);
-        addBar(chart, "MetaStore", panel.metastore(), ChartStyle.METASTORE);
+        chart.addSeries("etcd", List.of(panel.etcd()), List.of("")).setFillColor(ChartStyle.ETCD);
+        chart.addSeries("MetaStore", List.of(panel.metastore()), List.of("")).setFillColor(ChartStyle.METASTORE);
         return chart;
-    }
-
-    /** The legend states the median, because a bar can be too short for a label. */
-    private static void addBar(HorizontalBarChart chart, String server, double median, Color color) {
-        chart.addSeries(server + " " + Numbers.text(median), List.of(median), List.of(""))
-                .setFillColor(color);
     }
 }

@@ -76,7 +76,8 @@ enum Plot {
         chart.setXAxisTitle(xTitle);
         chart.setYAxisTitle(yTitle);
         // A logarithmic axis has labels only at powers of ten, so narrow ranges need a linear one.
-        boolean fromZero = this == OVER_TIME || this == WATCH;
+        boolean fromZero = this != VALUE_SIZE;
+        ChartStyle.usePlainNumbers(chart.getStyler());
         chart.getStyler().setXAxisLogarithmic(this != OVER_TIME).setYAxisLogarithmic(!fromZero);
         if (fromZero) {
             chart.getStyler().setYAxisMin(0.0);
@@ -98,6 +99,7 @@ enum Plot {
         CategoryChart chart = new CategoryChart(WIDTH, HEIGHT);
         chart.setYAxisTitle(yTitle);
         chart.getStyler().setAvailableSpaceFill(0.5);
+        ChartStyle.usePlainNumbers(chart.getStyler());
         for (Line line : lines) {
             List<String> names = line.x().stream()
                     .map(percentile -> "P" + Numbers.text(percentile).replaceAll("\\.?0+$", ""))

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tukaani.xz.XZInputStream;
 
 @Timeout(120)
+@Tag("long")
 @Tag("member")
 class InspectCommandTest {
     @TempDir

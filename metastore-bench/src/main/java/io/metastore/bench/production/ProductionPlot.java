@@ -43,7 +43,7 @@ record ProductionPlot(List<Samples> runs) {
             new Headline("next-lists-ms", "List of all objects, ms"),
             new Headline("peak-updates-per-s", "Peak updates per second (more is better)"),
             new Headline("leader-kill-errors", "Leader killed: failed calls"),
-            new Headline("leader-kill-slowest-ms", "Leader killed: slowest call, ms"));
+            new Headline("leader-kill-max-ms", "Leader killed: slowest call, ms"));
 
     /** Takes each figure from the first run that measured it on both servers, and omits it if none did. */
     List<Panel> panels() {

@@ -78,7 +78,7 @@ final class Contexts {
     }
 
     /**
-     * Built on first use: Netty's first JDK server context loads Bouncy Castle's provider, which would lengthen a start by half.
+     * Built on first use: Netty's first JDK server context loads Bouncy Castle's provider, which takes about 400 ms of CPU.
      * No error in the files waits for that, because both providers get the same key and trust managers and no key store.
      */
     synchronized SslContext jdk() {

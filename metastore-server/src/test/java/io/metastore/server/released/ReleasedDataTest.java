@@ -65,7 +65,9 @@ class ReleasedDataTest {
         "3f7b0b58, ROCKSDB",
         "3f7b0b58, MEMORY",
         "b9518803, ROCKSDB",
-        "b9518803, MEMORY"
+        "b9518803, MEMORY",
+        "c54203ad, ROCKSDB",
+        "c54203ad, MEMORY"
     })
     void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
         unpack(sample);
@@ -93,7 +95,9 @@ class ReleasedDataTest {
         "3f7b0b58, ROCKSDB",
         "3f7b0b58, MEMORY",
         "b9518803, ROCKSDB",
-        "b9518803, MEMORY"
+        "b9518803, MEMORY",
+        "c54203ad, ROCKSDB",
+        "c54203ad, MEMORY"
     })
     void standbyOpensWithAllItsDataAndStaysReadOnly(String sample, StorageEngine engine) throws Exception {
         unpack(sample);
@@ -117,7 +121,8 @@ class ReleasedDataTest {
         "bc863058, bc863058-backup, ROCKSDB",
         "1b4791d4, 1b4791d4-backup, ROCKSDB",
         "3f7b0b58, 3f7b0b58-backup, ROCKSDB",
-        "b9518803, b9518803-backup, ROCKSDB"
+        "b9518803, b9518803-backup, ROCKSDB",
+        "c54203ad, c54203ad-backup, ROCKSDB"
     })
     void backupVerifiesAndRestores(String sample, String restored, StorageEngine engine) throws Exception {
         unpack(sample);

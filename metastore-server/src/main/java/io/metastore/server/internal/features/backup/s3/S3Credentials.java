@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
@@ -50,7 +51,7 @@ final class S3Credentials {
         if (token.isPresent() && role.isPresent()) {
             String session =
                     settings.get("aws.roleSessionName", "AWS_ROLE_SESSION_NAME").orElse(SESSION);
-            chain.add(lazy("web identity", () -> roles().withToken(role.get(), session, Path.of(token.get()))));
+            chain.add(lazy("web identity", () -> roles().withToken(role.get(), session, null, Path.of(token.get()))));
         } else {
             chain.add(lazy("profile", () -> ofProfile(settings.profileName(), new HashSet<>())));
             // The machine's own role must not stand in for a configured role that fails.
@@ -94,15 +95,25 @@ final class S3Credentials {
             throw SdkClientException.create("the AWS profile " + name + " is its own source_profile");
         }
         String session = profile.property("role_session_name").orElse(SESSION);
+        Integer seconds = durationSeconds(profile);
         Optional<String> token = profile.property("web_identity_token_file");
         if (token.isPresent()) {
-            return roles().withToken(role, session, Path.of(token.get()));
+            return roles().withToken(role, session, seconds, Path.of(token.get()));
         }
         AwsCredentialsProvider source = profile.property("source_profile")
                 .map(parent -> ofProfile(parent, visited))
                 .orElseGet(() -> ofSource(profile.property("credential_source").orElse("")));
         return roles().withCredentials(
-                        role, session, profile.property("external_id").orElse(null), source);
+                        role, session, seconds, profile.property("external_id").orElse(null), source);
+    }
+
+    private static @Nullable Integer durationSeconds(Profile profile) {
+        try {
+            return profile.property("duration_seconds").map(Integer::valueOf).orElse(null);
+        } catch (NumberFormatException invalid) {
+            throw SdkClientException.create(
+                    "duration_seconds of the AWS profile " + profile.name() + " is not a number", invalid);
+        }
     }
 
     private AwsCredentialsProvider ofSource(String source) {

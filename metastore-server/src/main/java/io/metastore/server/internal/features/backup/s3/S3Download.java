@@ -16,14 +16,12 @@ final class S3Download extends InputStream {
     private static final int MAX_ATTEMPTS_WITHOUT_PROGRESS = 10;
     private static final long PAUSE_MILLIS = 500;
 
-    private final S3Storage storage;
     private final S3Location object;
     private final long end;
     private ResponseInputStream<GetObjectResponse> body;
     private long offset;
 
-    S3Download(S3Storage storage, S3Location object, long offset) throws IOException {
-        this.storage = storage;
+    S3Download(S3Location object, long offset) throws IOException {
         this.object = object;
         this.offset = offset;
         body = request(null);
@@ -32,12 +30,10 @@ final class S3Download extends InputStream {
     }
 
     private ResponseInputStream<GetObjectResponse> request(@Nullable String etag) throws IOException {
-        return storage.call(
-                object,
-                s3 -> s3.getObject(get -> get.bucket(object.bucket())
-                        .key(object.key())
-                        .range(offset == 0 ? null : "bytes=" + offset + "-")
-                        .ifMatch(etag)));
+        return object.read(s3 -> s3.getObject(get -> get.bucket(object.bucket())
+                .key(object.key())
+                .range(offset == 0 ? null : "bytes=" + offset + "-")
+                .ifMatch(etag)));
     }
 
     @Override

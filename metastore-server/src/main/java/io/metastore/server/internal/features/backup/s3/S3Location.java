@@ -12,8 +12,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 
@@ -70,31 +73,50 @@ final class S3Location implements Location {
 
     @Override
     public Listing list() throws IOException {
-        return storage.call(this, s3 -> {
-            // Directory buckets do not sort their listings.
-            Set<Location> files = new TreeSet<>(Comparator.comparing(Location::name));
-            Set<Location> directories = new TreeSet<>(Comparator.comparing(Location::name));
-            for (ListObjectsV2Response page : s3.listObjectsV2Paginator(
-                    list -> list.bucket(bucket()).prefix(prefix()).delimiter("/"))) {
-                page.contents().stream()
-                        .filter(object -> !object.key().endsWith("/")) // a folder that a console created
-                        .forEach(object -> files.add(new S3Location(storage, object.key(), object.size())));
-                page.commonPrefixes()
-                        .forEach(child -> directories.add(
-                                new S3Location(storage, child.prefix().replaceFirst("/$", ""))));
+        // Directory buckets do not sort their listings.
+        Set<Location> files = new TreeSet<>(Comparator.comparing(Location::name));
+        Set<Location> directories = new TreeSet<>(Comparator.comparing(Location::name));
+        for (ListObjectsV2Response page : S3Pages.list(storage, this, prefix())) {
+            page.contents().stream()
+                    .filter(object -> !object.key().endsWith("/")) // a folder that a console created
+                    .forEach(object -> files.add(new S3Location(storage, object.key(), object.size())));
+            page.commonPrefixes()
+                    .forEach(child -> directories.add(
+                            new S3Location(storage, child.prefix().replaceFirst("/$", ""))));
+        }
+        return new Listing(List.copyOf(files), List.copyOf(directories));
+    }
+
+    /** Sends a GET or HEAD. If a policy limits listings to a prefix, a store may report a missing object with 403. */
+    <T> T read(Function<S3Client, T> request) throws IOException {
+        try {
+            return storage.call(this, request);
+        } catch (StoreUnavailableException failure) {
+            if (!(failure.getCause() instanceof AwsServiceException refusal) || refusal.statusCode() != 403) {
+                throw failure;
             }
-            return new Listing(List.copyOf(files), List.copyOf(directories));
-        });
+            if (!isListed(failure)) {
+                throw new NoSuchFileException(toString());
+            }
+            return storage.call(this, request); // the object may be newer than the 403
+        }
+    }
+
+    private boolean isListed(StoreUnavailableException refusal) throws IOException {
+        try {
+            return S3Pages.list(storage, this, key).stream()
+                    .flatMap(page -> page.contents().stream())
+                    .anyMatch(object -> object.key().equals(key));
+        } catch (StoreUnavailableException failure) {
+            throw StoreUnavailableException.isRefusal(failure) ? refusal : failure;
+        }
     }
 
     /** Uses GET, because the response to a failed HEAD has no error code. */
     @Override
     public boolean exists() throws IOException {
         try {
-            storage.call(
-                    this,
-                    s3 -> s3.getObjectAsBytes(
-                            get -> get.bucket(bucket()).key(key).range("bytes=0-0")));
+            read(s3 -> s3.getObjectAsBytes(get -> get.bucket(bucket()).key(key).range("bytes=0-0")));
             return true;
         } catch (NoSuchFileException missing) {
             return false;
@@ -110,16 +132,13 @@ final class S3Location implements Location {
     public long size() throws IOException {
         return listedSize != UNKNOWN
                 ? listedSize
-                : storage.call(
-                                this,
-                                s3 -> s3.headObject(
-                                        head -> head.bucket(bucket()).key(key)))
+                : read(s3 -> s3.headObject(head -> head.bucket(bucket()).key(key)))
                         .contentLength();
     }
 
     @Override
     public InputStream open(long offset) throws IOException {
-        return new S3Download(storage, this, offset);
+        return new S3Download(this, offset);
     }
 
     @Override
@@ -139,18 +158,15 @@ final class S3Location implements Location {
         }
     }
 
-    /** Aborts incomplete multipart uploads. The backup also works without the permissions to do so. */
+    /** Aborts one page of incomplete multipart uploads. The backup also works without the permissions to do so. */
     @Override
     public void deleteIncomplete() {
         try {
-            List<MultipartUpload> uploads =
-                    storage.callOnce(
-                            this, s3 -> s3
-                                    .listMultipartUploadsPaginator(
-                                            list -> list.bucket(bucket()).prefix(prefix()))
-                                    .uploads()
-                                    .stream()
-                                    .toList());
+            List<MultipartUpload> uploads = storage.callOnce(
+                            this,
+                            s3 -> s3.listMultipartUploads(
+                                    list -> list.bucket(bucket()).prefix(prefix())))
+                    .uploads();
             for (MultipartUpload upload : uploads) {
                 new S3Location(storage, upload.key()).abort(upload.uploadId());
             }

@@ -92,7 +92,7 @@ record S3Settings(
                         || changes(previous.endpoint("Sts"), endpoint("Sts")))) {
             throw new IOException("changing or removing an endpoint needs a restart");
         }
-        if (s3Endpoint().isPresent()) {
+        if (s3Endpoint().isPresent() || ignoresEndpoints()) {
             return;
         }
         if (get("aws.configFile", "AWS_CONFIG_FILE").isPresent() && !Files.isReadable(DefaultProfileFiles.config())) {
@@ -114,6 +114,9 @@ record S3Settings(
 
     /** The configured endpoint of {@code S3} or {@code Sts}, in the order of precedence that all AWS SDKs use. */
     Optional<URI> endpoint(String service) {
+        if (ignoresEndpoints()) {
+            return Optional.empty();
+        }
         ProfileFile profiles = profiles();
         Optional<Profile> profile = profiles.profile(profileName());
         String key = service.toLowerCase(Locale.ROOT) + ".endpoint_url";
@@ -124,6 +127,15 @@ record S3Settings(
                         .flatMap(section -> section.property(key)))
                 .or(() -> profile.flatMap(each -> each.property(key).or(() -> each.property("endpoint_url"))))
                 .map(URI::create);
+    }
+
+    private boolean ignoresEndpoints() {
+        return get("aws.ignoreConfiguredEndpointUrls", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")
+                .or(() -> profiles()
+                        .profile(profileName())
+                        .flatMap(profile -> profile.property("ignore_configured_endpoint_urls")))
+                .map(Boolean::parseBoolean)
+                .orElse(false);
     }
 
     /** Omits the files and variables, which hold secrets. */

@@ -32,6 +32,18 @@ public final class S3Storage implements BackupStorage {
     private static final Duration MIN_PAUSE = Duration.ofMillis(250);
     private static final Duration MAX_PAUSE = Duration.ofSeconds(4);
 
+    /** These say nothing about what the store allows. */
+    private static final Set<String> TRANSIENT_CODES = Set.of(
+            "BadDigest",
+            "ConditionalRequestConflict",
+            "ExpiredToken",
+            "IncompleteBody",
+            "OperationAborted",
+            "RequestTimeTooSkewed",
+            "RequestTimeout",
+            "TokenRefreshRequired",
+            "XAmzContentSHA256Mismatch");
+
     private final S3Config config;
     private final Duration retryTime;
     private final Duration idleTimeout;
@@ -101,16 +113,26 @@ public final class S3Storage implements BackupStorage {
             createOrReplace(target, request);
             return;
         }
+        // A single 400 may have another cause, such as a proxy that received a broken request.
+        if (!createIfAbsent(target, request) && !createIfAbsent(target, request)) {
+            createOrReplace(target, request);
+            rejectsCondition = true;
+        }
+    }
+
+    /** Returns false if the store may have rejected the condition itself. */
+    private boolean createIfAbsent(Location target, BiFunction<S3Client, @Nullable String, ?> request)
+            throws IOException {
         try {
             call(target, s3 -> request.apply(s3, "*"));
+            return true;
         } catch (StoreUnavailableException failure) {
             if (!(failure.getCause() instanceof AwsServiceException refusal)
                     || isTransient(refusal)
                     || !Set.of(400, 501).contains(refusal.statusCode())) {
                 throw failure;
             }
-            createOrReplace(target, request);
-            rejectsCondition = true;
+            return false;
         }
     }
 
@@ -217,9 +239,12 @@ public final class S3Storage implements BackupStorage {
     }
 
     private static boolean isTransient(AwsServiceException refusal) {
-        return Set.of(500, 502, 503, 504).contains(refusal.statusCode())
+        return Set.of(408, 500, 502, 503, 504).contains(refusal.statusCode())
+                // S3 can fail a request after it has sent the status.
+                || (refusal.statusCode() == 200
+                        && Set.of("InternalError", "ServiceUnavailable").contains(errorCode(refusal)))
                 || refusal.isThrottlingException()
-                || Set.of("ExpiredToken", "RequestTimeout").contains(errorCode(refusal));
+                || TRANSIENT_CODES.contains(errorCode(refusal));
     }
 
     private static boolean isTransient(StoreUnavailableException failure) {

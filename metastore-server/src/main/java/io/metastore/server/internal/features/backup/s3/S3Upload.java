@@ -1,8 +1,11 @@
 package io.metastore.server.internal.features.backup.s3;
 
 import com.google.common.base.Strings;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;
 import io.metastore.server.internal.features.backup.store.Upload;
@@ -16,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ChecksumAlgorithm;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 
@@ -31,6 +35,9 @@ final class S3Upload implements Upload {
     private final S3Storage storage;
     private final S3Location object;
     private final int partBytes;
+    /** Directory buckets reject Content-MD5 and take a CRC, which many compatible stores reject in turn. */
+    private final boolean directoryBucket;
+
     private final @Nullable String encryption;
     private final @Nullable String kmsKeyId;
     private final List<CompletedPart> parts = new ArrayList<>();
@@ -42,6 +49,7 @@ final class S3Upload implements Upload {
         this.storage = storage;
         this.object = object;
         partBytes = partBytes(expectedBytes);
+        directoryBucket = object.bucket().endsWith("--x-s3") || object.bucket().endsWith("--xa-s3");
         encryption = Strings.emptyToNull(storage.config().encryption());
         kmsKeyId = Strings.emptyToNull(storage.config().kmsKeyId());
     }
@@ -70,6 +78,7 @@ final class S3Upload implements Upload {
                             object,
                             s3 -> s3.createMultipartUpload(create -> create.bucket(object.bucket())
                                     .key(object.key())
+                                    .checksumAlgorithm(directoryBucket ? ChecksumAlgorithm.CRC32 : null)
                                     .serverSideEncryption(encryption)
                                     .ssekmsKeyId(kmsKeyId)))
                     .uploadId();
@@ -82,10 +91,15 @@ final class S3Upload implements Upload {
                                         .key(object.key())
                                         .uploadId(uploadId)
                                         .partNumber(number)
+                                        .checksumCRC32(crc32())
                                         .contentMD5(md5()),
                                 body()))
                 .eTag();
-        parts.add(CompletedPart.builder().partNumber(number).eTag(etag).build());
+        parts.add(CompletedPart.builder()
+                .partNumber(number)
+                .eTag(etag)
+                .checksumCRC32(crc32())
+                .build());
         pending = ByteString.EMPTY;
     }
 
@@ -148,6 +162,7 @@ final class S3Upload implements Upload {
                             .ifNoneMatch(condition)
                             .serverSideEncryption(encryption)
                             .ssekmsKeyId(kmsKeyId)
+                            .checksumCRC32(crc32())
                             .contentMD5(md5()),
                     body());
         } catch (SdkClientException | UncheckedIOException failure) {
@@ -169,10 +184,22 @@ final class S3Upload implements Upload {
     }
 
     @SuppressWarnings("deprecation") // the protocol prescribes MD5
-    private String md5() {
-        Hasher md5 = Hashing.md5().newHasher();
-        pending.asReadOnlyByteBufferList().forEach(md5::putBytes);
-        return Base64.getEncoder().encodeToString(md5.hash().asBytes());
+    private @Nullable String md5() {
+        return directoryBucket ? null : base64(hash(Hashing.md5()).asBytes());
+    }
+
+    private @Nullable String crc32() {
+        return directoryBucket ? base64(Ints.toByteArray(hash(Hashing.crc32()).asInt())) : null;
+    }
+
+    private HashCode hash(HashFunction function) {
+        Hasher hasher = function.newHasher();
+        pending.asReadOnlyByteBufferList().forEach(hasher::putBytes);
+        return hasher.hash();
+    }
+
+    private static String base64(byte[] bytes) {
+        return Base64.getEncoder().encodeToString(bytes);
     }
 
     @Override

@@ -25,23 +25,30 @@ record StsRoles(S3Settings settings, Region region, SdkHttpClient http) {
             "(?i)(.+\\.)?(s3(-fips|-accelerate|-accesspoint|-external-1|express-[\\w-]+)?)(\\.dualstack)?([.-][a-z]{2}(-[a-z]+)+-\\d+)?(\\.vpce)?\\.amazonaws\\.com(\\.cn)?");
 
     /** Reads the token again for each renewal. */
-    AwsCredentialsProvider withToken(String role, String session, Path tokenFile) {
+    AwsCredentialsProvider withToken(String role, String session, @Nullable Integer seconds, Path tokenFile) {
         return StsAssumeRoleWithWebIdentityCredentialsProvider.builder()
                 .stsClient(client(AnonymousCredentialsProvider.create()))
                 .refreshRequest(() -> AssumeRoleWithWebIdentityRequest.builder()
                         .roleArn(role)
                         .roleSessionName(session)
+                        .durationSeconds(seconds)
                         .webIdentityToken(token(tokenFile))
                         .build())
                 .build();
     }
 
     AwsCredentialsProvider withCredentials(
-            String role, String session, @Nullable String externalId, AwsCredentialsProvider source) {
+            String role,
+            String session,
+            @Nullable Integer seconds,
+            @Nullable String externalId,
+            AwsCredentialsProvider source) {
         return StsAssumeRoleCredentialsProvider.builder()
                 .stsClient(client(source))
-                .refreshRequest(request ->
-                        request.roleArn(role).roleSessionName(session).externalId(externalId))
+                .refreshRequest(request -> request.roleArn(role)
+                        .roleSessionName(session)
+                        .durationSeconds(seconds)
+                        .externalId(externalId))
                 .build();
     }
 

@@ -184,7 +184,11 @@ class S3ConnectionTest {
     void sendsTheTokenToTheConfiguredEndpoint() throws IOException {
         useToken();
         assertThat(accessKey()).isEqualTo("AssumeRoleWithWebIdentity");
-        assertThat(s3.stsRequests).singleElement().asString().contains("WebIdentityToken=jwt&");
+        assertThat(s3.stsRequests)
+                .singleElement()
+                .asString()
+                .contains("WebIdentityToken=jwt&")
+                .doesNotContain("DurationSeconds");
     }
 
     @Test
@@ -197,9 +201,11 @@ class S3ConnectionTest {
                     role_arn = second
                     source_profile = web
                     external_id = outer
+                    duration_seconds = 900
                     services = private
                     [profile web]
                     role_arn = first
+                    duration_seconds = 7200
                     web_identity_token_file = %s
                     [services private]
                     sts =
@@ -207,7 +213,17 @@ class S3ConnectionTest {
                     """.formatted(tokenFile(), sts.endpoint())));
             assertThat(accessKey()).isEqualTo("AssumeRole");
             assertThat(String.join("", sts.stsRequests)).containsSubsequence("=first", "=jwt&", "=second", "=outer");
+            assertThat(String.join("", sts.stsRequests))
+                    .containsSubsequence("DurationSeconds=7200&", "DurationSeconds=900&");
         }
+    }
+
+    @Test
+    void namesADurationThatIsNoNumber() throws IOException {
+        Files.delete(sdk.credentials);
+        Files.writeString(sdk.config, "[default]\nrole_arn = r\nduration_seconds = 1h\n");
+
+        assertThatThrownBy(this::accessKey).hasMessageContaining("duration_seconds of the AWS profile default");
     }
 
     @ParameterizedTest

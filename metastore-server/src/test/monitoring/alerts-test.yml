@@ -94,6 +94,29 @@ tests:
               summary: Prometheus cannot scrape any member.
               runbook_url: docs/operations/runbook.md#quorum-loss
 
+  - name: ClusterDown beside another cluster
+    interval: 1m
+    input_series:
+      - series: up{job="metastore-bad", instance="bad"}
+        values: 1x10 stale
+      - series: up{job="metastore-good", instance="replaced"}
+        values: 1x10 stale
+      - series: up{job="metastore-good", instance="good"}
+        values: _x10 1x120
+      - series: up{job="unrelated", instance="good"}
+        values: 1x10 stale
+    alert_rule_test:
+      - alertname: MetaStoreClusterDown
+        eval_time: 10m
+        exp_alerts: []
+      - alertname: MetaStoreClusterDown
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore-bad}
+            exp_annotations:
+              summary: Prometheus cannot scrape any member.
+              runbook_url: docs/operations/runbook.md#quorum-loss
+
   - name: NoLeader
     interval: 1m
     input_series:
@@ -362,6 +385,35 @@ tests:
               summary: The backup had to start a new chain. Check the log for deleted files or a second writer.
               runbook_url: docs/operations/runbook.md#the-backup-fails
 
+  - name: BackupInterrupted at start-up
+    interval: 1m
+    input_series:
+      - series: metastore_backup_interruptions_total{job="metastore", instance="new"}
+        values: _x70 1x70
+      - series: process_start_time_seconds{job="metastore", instance="new"}
+        values: _x70 4190x70
+      - series: metastore_backup_interruptions_total{job="metastore", instance="restarted"}
+        values: 1x140
+      - series: process_start_time_seconds{job="metastore", instance="restarted"}
+        values: 0x69 4190x70
+      - series: metastore_backup_interruptions_total{job="metastore", instance="good"}
+        values: 1x69 0x70
+      - series: process_start_time_seconds{job="metastore", instance="good"}
+        values: 0x69 4190x70
+    alert_rule_test:
+      - alertname: MetaStoreBackupInterrupted
+        eval_time: 75m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: new}
+            exp_annotations: &interrupted
+              summary: The backup had to start a new chain. Check the log for deleted files or a second writer.
+              runbook_url: docs/operations/runbook.md#the-backup-fails
+          - exp_labels: {severity: warning, job: metastore, instance: restarted}
+            exp_annotations: *interrupted
+      - alertname: MetaStoreBackupInterrupted
+        eval_time: 135m
+        exp_alerts: []
+
   - name: BackupSnapshotFailing
     interval: 1m
     input_series:
@@ -401,6 +453,26 @@ tests:
         values: 0x10 3x30
       - series: metastore_audit_lost_total{job="metastore", instance="good"}
         values: 3x40
+    alert_rule_test:
+      - alertname: MetaStoreAuditLinesLost
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The audit log dropped lines. Check its disk.
+              runbook_url: docs/operations/runbook.md#out-of-memory-or-other-resources
+
+  - name: AuditLinesLost at start-up
+    interval: 1m
+    input_series:
+      - series: metastore_audit_lost_total{job="metastore", instance="bad"}
+        values: _x10 3x30
+      - series: process_start_time_seconds{job="metastore", instance="bad"}
+        values: _x10 590x30
+      - series: metastore_audit_lost_total{job="metastore", instance="good"}
+        values: 3x40
+      - series: process_start_time_seconds{job="metastore", instance="good"}
+        values: 0x40
     alert_rule_test:
       - alertname: MetaStoreAuditLinesLost
         eval_time: 20m

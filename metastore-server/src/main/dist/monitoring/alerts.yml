@@ -39,7 +39,11 @@ groups:
           runbook_url: docs/operations/runbook.md#a-member-is-down
 
       - alert: MetaStoreClusterDown
-        expr: max by (job) (up{job=~".*metastore.*"}) == 0 or absent(up{job=~".*metastore.*"})
+        expr: |
+          max by (job) (up{job=~".*metastore.*"}) == 0 or absent(up{job=~".*metastore.*"})
+          # Service discovery has dropped all members of one cluster, while another cluster remains.
+          or (max by (job) (max_over_time(up{job=~".*metastore.*"}[1d])) unless on (job) up{job=~".*metastore.*"})
+            and on () up{job=~".*metastore.*"}
         for: 1m
         labels:
           severity: critical
@@ -186,7 +190,10 @@ groups:
           runbook_url: docs/operations/runbook.md#the-backup-fails
 
       - alert: MetaStoreBackupInterrupted
-        expr: increase(metastore_backup_interruptions_total{job=~".*metastore.*"}[1h]) > 0
+        expr: |
+          increase(metastore_backup_interruptions_total{job=~".*metastore.*"}[1h]) > 0
+          # increase() misses what a process counted before its first scrape.
+          or metastore_backup_interruptions_total{job=~".*metastore.*"} > 0 and on (job, instance) time() - process_start_time_seconds < 3600
         labels:
           severity: warning
         annotations:
@@ -212,7 +219,10 @@ groups:
           runbook_url: docs/operations/runbook.md#the-backup-fails
 
       - alert: MetaStoreAuditLinesLost
-        expr: increase(metastore_audit_lost_total{job=~".*metastore.*"}[15m]) > 0
+        expr: |
+          increase(metastore_audit_lost_total{job=~".*metastore.*"}[15m]) > 0
+          # increase() misses what a process counted before its first scrape.
+          or metastore_audit_lost_total{job=~".*metastore.*"} > 0 and on (job, instance) time() - process_start_time_seconds < 900
         labels:
           severity: warning
         annotations:

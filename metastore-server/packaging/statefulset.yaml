@@ -1,15 +1,34 @@
 # Generated from the chart by metastore-server/packaging/manifest. Do not edit it in the source tree.
-# Three members without TLS or authentication. Set the image, and see docs/operations/security.md before storing real data.
+# Three members without TLS, which a NetworkPolicy limits to clients of their namespace.
+# Set the image, and see docs/operations/security.md before storing real data.
 # The volumes keep the 10Gi of earlier releases, because Kubernetes refuses to change that. For a new cluster, set 20Gi.
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "metastore"
+spec:
+  podSelector:
+    matchLabels: {app: "metastore"}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 2380}]
+      from:
+        - podSelector:
+            matchLabels: {app: "metastore"}
+    - ports: [{port: 2379}]
+      from:
+        - podSelector: {} # this namespace
+    - ports: [{port: 2381}] # only metrics and health checks
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: metastore
+  name: "metastore"
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app: metastore}
+    matchLabels: {app: "metastore"}
 ---
 apiVersion: v1
 kind: Service
@@ -18,40 +37,41 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # members must find each other to become ready
-  selector: {app: metastore}
+  selector: {app: "metastore"}
   ports:
     - {name: peer, port: 2380}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: metastore
+  name: "metastore"
 spec:
-  selector: {app: metastore}
+  selector: {app: "metastore"}
   ports:
     - {name: client, port: 2379}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: metastore
+  name: "metastore"
 spec:
   replicas: 3
   serviceName: metastore-peers
   podManagementPolicy: Parallel # no member is ready without a quorum
   selector:
-    matchLabels: {app: metastore}
+    matchLabels: {app: "metastore"}
   template:
     metadata:
-      labels: {app: metastore}
+      labels: {app: "metastore"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
+        fsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        fsGroup: 65532
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       terminationGracePeriodSeconds: 120
       affinity:
         podAntiAffinity:
@@ -60,7 +80,7 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app: metastore}
+                  matchLabels: {app: "metastore"}
       containers:
         - name: metastore
           image: localhost/metastore:dev

@@ -34,7 +34,14 @@ tls:
   clientSecret: ""
   # From a CA that signs only members, with the usages serverAuth and clientAuth, for *.NAME-peers.NAMESPACE.svc and
   # *.NAME-peers.NAMESPACE.svc.cluster.local. It changes the peer URLs, so set it at the installation or with a restore.
+  # With only clientSecret, each additional replica needs "etcdctl member add" first.
   peerSecret: ""
+
+# Opens the peer port to the members only, and the client port to this namespace, or with tls.clientSecret to all.
+networkPolicy:
+  enabled: true
+  # More sources for the client port, as in a NetworkPolicy's "from".
+  extraClients: []
 
 backup:
   # s3://bucket/prefix turns the continuous backup on.
@@ -57,6 +64,13 @@ monitoring:
   labels: {}
   # The alerts link to the sections of this page.
   runbookUrl: docs/operations/runbook.md
+
+# Set runAsUser and fsGroup to null if the platform assigns them, as OpenShift does.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  fsGroup: 65532
+  seccompProfile: {type: RuntimeDefault}
 
 serviceAccountName: ""
 nodeSelector: {}

@@ -66,10 +66,7 @@ resources:
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  fsGroup: 65532
-  seccompProfile: {type: RuntimeDefault}
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- range $key := list "serviceAccountName" "imagePullSecrets" "nodeSelector" "tolerations" }}
 {{- with get $.Values $key }}
 {{ $key }}: {{ toJson . }}
@@ -150,12 +147,12 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}-{{ .ordinal }}-{{ .suffix }}
-  labels: {app: {{ $name }}-{{ .kind }}, job-of: {{ $name }}}
+  labels: {app: {{ $name }}-{{ .kind }}, job-of: {{ quote $name }}}
 spec:
   backoffLimit: 0
   template:
     metadata:
-      labels: {app: {{ $name }}-{{ .kind }}, job-of: {{ $name }}}
+      labels: {app: {{ $name }}-{{ .kind }}, job-of: {{ quote $name }}}
     spec:
       {{- include "metastore.pod" .root | nindent 6 }}
       restartPolicy: Never
@@ -165,7 +162,7 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {app: {{ $name }}}
+                matchLabels: {app: {{ quote $name }}}
       volumes:
         - {name: data, persistentVolumeClaim: {claimName: data-{{ $name }}-{{ .ordinal }}}}
         {{- include "metastore.volumes" .root | nindent 8 }}

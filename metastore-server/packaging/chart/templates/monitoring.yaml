@@ -3,11 +3,11 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "metastore.name" $ }}
+  name: {{ include "metastore.name" $ | quote }}
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
   selector:
-    matchLabels: {app: {{ include "metastore.name" $ }}}
+    matchLabels: {app: {{ include "metastore.name" $ | quote }}}
   podMetricsEndpoints:
     - port: metrics
       interval: 15s
@@ -18,7 +18,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "metastore.name" $ }}
+  name: {{ include "metastore.name" $ | quote }}
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
   {{- /* Each release alerts on its own job only. */}}

@@ -19,7 +19,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: data-{{ $pod }}
-  labels: {app: {{ include "metastore.name" $ }}}
+  labels: {app: {{ include "metastore.name" $ | quote }}}
   annotations: {helm.sh/resource-policy: keep} # the StatefulSet takes it over
 spec:
   {{- include "metastore.claimSpec" $ | nindent 2 }}

@@ -4,7 +4,7 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "metastore.name" $ }}
+  name: {{ include "metastore.name" $ | quote }}
 spec:
   {{- if or .Values.stopped .Values.inspect (include "metastore.restoring" .) }}
   replicas: 0
@@ -17,10 +17,10 @@ spec:
   serviceName: {{ include "metastore.name" $ }}-peers
   podManagementPolicy: Parallel # no member is ready without a quorum
   selector:
-    matchLabels: {app: {{ include "metastore.name" $ }}}
+    matchLabels: {app: {{ include "metastore.name" $ | quote }}}
   template:
     metadata:
-      labels: {app: {{ include "metastore.name" $ }}}
+      labels: {app: {{ include "metastore.name" $ | quote }}}
     spec:
       {{- include "metastore.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: 120
@@ -31,7 +31,7 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app: {{ include "metastore.name" $ }}}
+                  matchLabels: {app: {{ include "metastore.name" $ | quote }}}
       containers:
         - name: metastore
           {{- include "metastore.container" . | nindent 10 }}

@@ -1,0 +1,21 @@
+package io.metastore.server.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class PeerUrlsTest {
+    /** The manual's hosts have addresses in 10.0.0.0/8, or use the variable IP. */
+    private static final Pattern PLAINTEXT = Pattern.compile("http://(10\\.[\\d.]+|\\$IP):2380");
+
+    @Test
+    void examplesThatSpanHostsUsePeerTls() {
+        assertThat(Page.current().stream()
+                        .flatMap(
+                                page -> PLAINTEXT.matcher(page.text()).results().map(url -> page + ": " + url.group())))
+                .isEmpty();
+    }
+}

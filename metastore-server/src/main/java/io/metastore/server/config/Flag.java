@@ -322,9 +322,14 @@ public enum Flag {
             SECURITY,
             LIST,
             "cors",
+            "",
+            "Comma-separated list of the foreign origins whose web pages may call this member; '*' allows all."),
+    HOST_WHITELIST(
+            SECURITY,
+            LIST,
+            "host-whitelist",
             "*",
-            "Comma-separated list of allowed CORS origins. With the console, none unless set explicitly."),
-    HOST_WHITELIST(SECURITY, LIST, "host-whitelist", "*", "Allowed Host headers for HTTP requests without TLS."),
+            "Allowed Host headers for HTTP requests without TLS. With '*', browsers may use only addresses, localhost and advertised names."),
     TLS_MIN_VERSION(SECURITY, TEXT, "tls-min-version", "TLS1.2", "Minimum TLS version: TLS1.2 or TLS1.3."),
     TLS_MAX_VERSION(SECURITY, TEXT, "tls-max-version", "", "Maximum TLS version: TLS1.2 or TLS1.3 (default)."),
 

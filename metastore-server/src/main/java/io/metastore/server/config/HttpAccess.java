@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 /**
  * Access control for HTTP requests on client ports.
  *
- * @param corsOrigins allowed CORS origins; an asterisk allows all, as does an empty set without the console
+ * @param corsOrigins the foreign origins whose pages may call the member; an asterisk allows all
  * @param hostWhitelist allowed Host headers without TLS; empty or an asterisk allows all
  * @param gateway whether the JSON gateway is enabled
  * @param console whether the web console is enabled
@@ -31,14 +31,11 @@ public record HttpAccess(
 
     static HttpAccess from(TypedOptions typed) {
         Options options = typed.options();
-        boolean console = typed.bool(Flag.ENABLE_CONSOLE);
-        // The console puts client certificates into browsers, where any page could use them under the default of "*".
-        String origins = console && !options.isSet(Flag.CORS) ? "" : options.get(Flag.CORS);
         return new HttpAccess(
-                names(origins),
+                names(options.get(Flag.CORS)),
                 names(options.get(Flag.HOST_WHITELIST)),
                 typed.bool(Flag.ENABLE_GRPC_GATEWAY),
-                console,
+                typed.bool(Flag.ENABLE_CONSOLE),
                 typed.bool(Flag.CONSOLE_READ_ONLY));
     }
 

@@ -110,7 +110,7 @@ final class JsonRequests {
             case 0 -> Map.of("TE", "trailers");
             case 1 -> Map.of("Content-Type", "text/xml", "Accept", "text/html");
             case 2 -> Map.of("Grpc-Timeout", pick("5", "S", "1x", "60S", "1H", "-1S", "0S"));
-            case 3 -> Map.of("Grpc-Metadata-Hasleader", "true", "Origin", "http://a");
+            case 3 -> Map.of("Grpc-Metadata-Hasleader", "true");
             case 4 -> Map.of("Grpc-Metadata-A-Bin", pick("***", "QUJD", "QU$D"));
             case 5 ->
                 Map.of(

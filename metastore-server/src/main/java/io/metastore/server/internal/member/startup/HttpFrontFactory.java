@@ -18,6 +18,7 @@ import io.metastore.server.internal.services.grpc.Services;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.http.Health;
 import io.metastore.server.internal.services.http.HttpEndpoint;
+import io.metastore.server.internal.services.http.OriginPolicy;
 import io.metastore.storage.mvcc.PrefixReader;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,9 @@ record HttpFrontFactory(
                 new Gateway(loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), account);
         StatsEndpoint stats = new StatsEndpoint(
                 access, new PrefixReader(replica.state().store(), System::nanoTime), traffic, threads.admin());
-        HttpEndpoint http = HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text);
+        OriginPolicy origins = new OriginPolicy(config.http(), config.advertiseClientUrls());
+        HttpEndpoint http = HttpEndpoint.ofClients(
+                health, origins, config.http().gateway() ? gateway::newHandler : null, stats, scrapes::text);
         PeerStatus peerStatus = new PeerStatus(
                 replica,
                 LevelServices.capacityOf(config),
@@ -62,6 +65,6 @@ record HttpFrontFactory(
                     config.http().consoleReadOnly()));
         }
         return new GrpcServer.Front(
-                listeners.tls(), lanes.handshakes(), http, HttpEndpoint.ofMetrics(health, scrapes::text));
+                listeners.tls(), lanes.handshakes(), http, HttpEndpoint.ofMetrics(health, origins, scrapes::text));
     }
 }

@@ -22,17 +22,16 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The first handler of every HTTP request (etcd: accessController in server/embed/serve.go). It
- * handles the gateway's legacy prefix, the host whitelist for plaintext requests, and CORS.
+ * handles the gateway's legacy prefix, and applies the {@link OriginPolicy}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class AccessController extends ChannelDuplexHandler {
     private static final String OLD_PREFIX = "/v3beta/";
-    private static final String ANY = "*";
+
     private static final String UNKNOWN_HOST = """
 
             etcd received your request, but the Host header was unrecognized.
@@ -47,18 +46,20 @@ final class AccessController extends ChannelDuplexHandler {
             """;
 
     private final OriginPolicy origins;
-    private final Set<String> hosts;
+
     private final @Nullable Site site;
+    private final boolean metricsOnly;
     private @Nullable String origin;
     private boolean swallowing;
 
     /**
-     * @param hosts the allowed Host headers; empty or an asterisk allows all
      * @param site gets no CORS headers
+     * @param metricsOnly whether the port serves only metrics and probes. As in etcd, it then sends CORS headers to no one, and
+     *     ignores the whitelist for clients other than browsers.
      */
-    AccessController(OriginPolicy origins, Set<String> hosts, @Nullable Site site) {
+    AccessController(OriginPolicy origins, @Nullable Site site, boolean metricsOnly) {
         this.origins = origins;
-        this.hosts = hosts;
+        this.metricsOnly = metricsOnly;
         this.site = site;
     }
 
@@ -101,26 +102,34 @@ final class AccessController extends ChannelDuplexHandler {
             return text(HttpResponseStatus.BAD_REQUEST, PLAIN, "400 Bad Request");
         }
         String name = nameOf(host == null ? "" : host);
-        if (!isSecured(context.channel()) && !allows(hosts, name)) {
-            return RequestHandler.error(
-                    HttpResponseStatus.MISDIRECTED_REQUEST,
-                    UNKNOWN_HOST.formatted('"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
+        boolean secured = isSecured(context.channel());
+        if (!secured && !metricsOnly && !origins.isWhitelisted(name)) {
+            return unknownHost(name);
         }
         boolean cors = site == null || !site.serves(request.uri());
-        origin = cors ? origins.corsOrigin(request.headers()) : null;
-        if (cors && request.method().equals(HttpMethod.OPTIONS)) {
+        origin = cors && !metricsOnly ? origins.corsOrigin(request.headers()) : null;
+        if (cors && !metricsOnly && request.method().equals(HttpMethod.OPTIONS)) {
             return new DefaultFullHttpResponse(request.protocolVersion(), HttpResponseStatus.OK, Unpooled.EMPTY_BUFFER);
         }
-        if (cors && !origins.permits(request.headers(), isSecured(context.channel()))) {
+        if (cors && !origins.permits(request.headers(), secured)) {
             return text(
                     HttpResponseStatus.FORBIDDEN,
                     PLAIN,
                     "403 Forbidden: the request's Origin is not listed in --cors\n");
         }
+        if (!secured && origins.mayBeRebound(request, name, cors)) {
+            return unknownHost(name);
+        }
         String clean = CleanPath.of(path);
         return clean.equals(path)
                 ? null
                 : redirect(request, clean + request.uri().substring(path.length()));
+    }
+
+    private static FullHttpResponse unknownHost(String name) {
+        return RequestHandler.error(
+                HttpResponseStatus.MISDIRECTED_REQUEST,
+                UNKNOWN_HOST.formatted('"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
     }
 
     /** An HTTP/2 stream has its own pipeline; the TLS handler is in the connection's pipeline. */
@@ -168,10 +177,6 @@ final class AccessController extends ChannelDuplexHandler {
             response.headers().remove(HttpHeaderNames.CONTENT_TYPE);
         }
         return response;
-    }
-
-    private static boolean allows(Set<String> list, String name) {
-        return list.isEmpty() || list.contains(ANY) || list.contains(name);
     }
 
     /** Strips the port (Go: net.SplitHostPort). Returns text that is not host:port unchanged. */

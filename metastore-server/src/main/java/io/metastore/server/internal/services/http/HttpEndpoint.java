@@ -1,6 +1,5 @@
 package io.metastore.server.internal.services.http;
 
-import io.metastore.server.config.HttpAccess;
 import io.metastore.server.internal.net.transport.ProtocolDetector;
 import io.metastore.server.internal.net.transport.ServerStopping;
 import io.metastore.server.internal.net.transport.ServingFailures;
@@ -38,19 +37,20 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     private static final int STREAM_WINDOW_BYTES = 1 << 20;
 
     private final RequestHandler handler;
-    /** Null on a metrics-only port. */
-    private final @Nullable HttpAccess access;
-
+    private final OriginPolicy origins;
+    private final boolean metricsOnly;
     private final @Nullable Supplier<ChannelHandler> gateway;
     private final @Nullable Site site;
 
     private HttpEndpoint(
             RequestHandler handler,
-            @Nullable HttpAccess access,
+            OriginPolicy origins,
+            boolean metricsOnly,
             @Nullable Supplier<ChannelHandler> gateway,
             @Nullable Site site) {
         this.handler = handler;
-        this.access = access;
+        this.origins = origins;
+        this.metricsOnly = metricsOnly;
         this.gateway = gateway;
         this.site = site;
     }
@@ -58,28 +58,29 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     /**
      * Serves all endpoints of a client port.
      * @param gateway creates a per-connection handler that serves {@code /v3/} and passes on other
-     * requests
+     * requests; null if the gateway is disabled
      * @param metrics renders the metrics; must not do so on the calling thread
      */
     public static HttpEndpoint ofClients(
             Health health,
-            HttpAccess access,
-            Supplier<ChannelHandler> gateway,
+            OriginPolicy origins,
+            @Nullable Supplier<ChannelHandler> gateway,
             Reports reports,
             Supplier<CompletableFuture<String>> metrics) {
-        return new HttpEndpoint(new RequestHandler(health, metrics, reports), access, gateway, null);
+        return new HttpEndpoint(new RequestHandler(health, metrics, reports), origins, false, gateway, null);
     }
 
     /**
      * Serves only metrics and health, for {@code --listen-metrics-urls}.
      */
-    public static HttpEndpoint ofMetrics(Health health, Supplier<CompletableFuture<String>> metrics) {
-        return new HttpEndpoint(new RequestHandler(health, metrics, null), null, null, null);
+    public static HttpEndpoint ofMetrics(
+            Health health, OriginPolicy origins, Supplier<CompletableFuture<String>> metrics) {
+        return new HttpEndpoint(new RequestHandler(health, metrics, null), origins, true, null, null);
     }
 
     /** Returns a client endpoint that also serves the site. */
     public HttpEndpoint with(Site site) {
-        return new HttpEndpoint(handler, access, gateway, site);
+        return new HttpEndpoint(handler, origins, metricsOnly, gateway, site);
     }
 
     @Override
@@ -103,15 +104,12 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     }
 
     private void serve(Channel channel) {
-        channel.pipeline().addLast(new HttpDeadlines());
-        if (access != null && gateway != null) {
-            channel.pipeline().addLast(new AccessController(new OriginPolicy(access), access.hostWhitelist(), site));
-            if (site != null) {
-                site.addHandlers(channel.pipeline());
-            }
-            if (access.gateway()) {
-                channel.pipeline().addLast(gateway.get());
-            }
+        channel.pipeline().addLast(new HttpDeadlines(), new AccessController(origins, site, metricsOnly));
+        if (site != null) {
+            site.addHandlers(channel.pipeline());
+        }
+        if (gateway != null) {
+            channel.pipeline().addLast(gateway.get());
         }
         channel.pipeline()
                 .addLast(new BodyDropper())
@@ -166,7 +164,7 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
 
     @Override
     public boolean permitsGrpcFrom(String origin) {
-        return access != null && new OriginPolicy(access).lists(origin);
+        return !metricsOnly && origins.lists(origin);
     }
 
     /** Discards a request body as it arrives. The remaining endpoints read none, and it may be large. */

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 public interface Reports {
     String PATH_PREFIX = "/metastore/";
 
+    /** Lets a client use any host name. A web page cannot send it, because browsers reserve the prefix. */
+    String CLIENT_HEADER = "Sec-MetaStore-Client";
+
     /**
      * An HTTP response.
      */

@@ -302,7 +302,7 @@ class GatewayTest {
         assertThat(rangeByWebSocket(protocol + "nonsense\r\n" + cookie + token)).startsWith("{\"header\":{");
         assertThat(rangeByWebSocket(protocol + "nonsense"))
                 .isEqualTo("{\"code\":16,\"message\":\"etcdserver: invalid auth token\"}");
-        assertThat(rangeByWebSocket("Origin: http://a"))
+        assertThat(rangeByWebSocket("Origin: http://localhost"))
                 .isEqualTo("{\"code\":3,\"message\":\"etcdserver: user name is empty\"}");
     }
 
@@ -400,7 +400,7 @@ class GatewayTest {
     @Test
     void onlyListedHostsAndOriginsAreServed() throws Exception {
         server.close();
-        start(Map.of(Flag.HOST_WHITELIST, "test,other", Flag.CORS, "http://a,http://b"));
+        start(Map.of(Flag.HOST_WHITELIST, "localhost,other", Flag.CORS, "http://a,http://b"));
         try (RawHttp http = connect()) {
             byte[] range = "{\"key\":\"YQ==\"}".getBytes(UTF_8);
             assertThat(http.exchange("POST", "/v3/kv/range", Map.of("Origin", "http://b"), range)

@@ -1,7 +1,10 @@
 package io.metastore.server.internal.services.http;
 
+import io.metastore.server.config.HttpAccess;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.IOException;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class Http2ConnectionTest {
@@ -9,7 +12,9 @@ class Http2ConnectionTest {
     @Test
     void brokenConnectionIsNotReported() {
         EmbeddedChannel connection = new EmbeddedChannel();
-        HttpEndpoint.ofMetrics(null, null).http2(connection);
+        HttpEndpoint.ofMetrics(
+                        null, new OriginPolicy(new HttpAccess(Set.of(), Set.of(), true, false, false), List.of()), null)
+                .http2(connection);
 
         connection.pipeline().fireExceptionCaught(new IOException("Connection reset by peer"));
 

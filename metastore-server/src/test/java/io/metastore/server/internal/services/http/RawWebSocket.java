@@ -15,7 +15,7 @@ public final class RawWebSocket {
     private RawWebSocket() {}
 
     public static Response upgrade(RawHttp http, String path, String headers) throws IOException {
-        http.sendRaw(("GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+        http.sendRaw(("GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
                         + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
                         + headers + "\r\n\r\n")
                 .getBytes(ISO_8859_1));

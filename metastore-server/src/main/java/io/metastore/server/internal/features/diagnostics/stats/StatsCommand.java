@@ -14,6 +14,7 @@ import io.metastore.server.config.Subcommands;
 import io.metastore.server.internal.base.json.JsonText;
 import io.metastore.server.internal.features.command.CommandRunner;
 import io.metastore.server.internal.features.command.OneMemberCall;
+import io.metastore.server.internal.services.http.Reports;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -144,6 +145,7 @@ public final class StatsCommand {
             throws IOException, InterruptedException {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(
                         base + "/metastore/stats/" + command.commandSpec().name() + "?" + query(command)))
+                .header(Reports.CLIENT_HEADER, NAME)
                 .timeout(TIMEOUT);
         if (!connection.user().isEmpty()) {
             logIn(client, base, connection).ifPresent(token -> request.header("Authorization", token));

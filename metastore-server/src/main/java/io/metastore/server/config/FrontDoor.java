@@ -55,9 +55,7 @@ public record FrontDoor(List<URI> clientUrls, List<URI> httpUrls, List<URI> metr
         if (tls.uriAsUser() && !certAuth) {
             problems.add("--client-cert-uri-as-user requires --client-cert-auth");
         }
-        if (!tls.allowed().uris().isEmpty() && tls.trustedCa() == null) {
-            problems.add("--client-cert-allowed-uri requires --trusted-ca-file, which verifies client certificates");
-        }
+        SecurityFlags.checkClients(typed, !all.isEmpty() && all.stream().noneMatch(TlsOptions::isTls));
         for (URI url : all) {
             if (TlsOptions.isTls(url) && !tls.hasServerCertificate()) {
                 problems.add(

@@ -73,16 +73,21 @@ public final class Options {
         if (!file.isEmpty()) {
             Path path = Path.of(file);
             Settings read = ConfigFile.read(path);
-            warnAboutOverridden(settings, environment, read, path);
+            reportOverridden(settings, environment, read, path);
             return new Options(read.values(), Set.of(), read.warnings(), Optional.of(path), false);
         }
         Set<Flag> byVariable = addEnvironment(settings, environment);
         return new Options(settings.values(), byVariable, settings.warnings(), Optional.empty(), false);
     }
 
-    /** An operator who adds --force-new-cluster to a service's command line must learn that it has no effect. */
-    private static void warnAboutOverridden(
-            Settings commandLine, Map<String, String> environment, Settings read, Path file) {
+    /**
+     * An operator who adds --force-new-cluster to a service's command line must learn that it has no effect.
+     *
+     * @throws ConfigException if the ignored flag is a security setting that the file lacks
+     */
+    private static void reportOverridden(
+            Settings commandLine, Map<String, String> environment, Settings read, Path file) throws ConfigException {
+        List<String> problems = new ArrayList<>();
         for (Flag flag : Flag.values()) {
             boolean byFlag = commandLine.isSet(flag);
             String value = byFlag ? commandLine.valueOf(flag) : environment.getOrDefault(flag.environmentName(), "");
@@ -91,9 +96,19 @@ public final class Options {
                     && !value.isEmpty()
                     && !value.equals(read.valueOf(flag))) {
                 // The value is not logged, because it can be a secret.
-                read.warn("%s is ignored because a configuration file is used: set it in %s"
-                        .formatted(byFlag ? "--" + flag.flagName() : flag.environmentName(), file));
+                String ignored = "%s is ignored because a configuration file is used: set it in %s"
+                        .formatted(byFlag ? "--" + flag.flagName() : flag.environmentName(), file);
+                if (SecurityFlags.contains(flag)
+                        && differsFromDefault(flag, value)
+                        && !differsFromDefault(flag, read.valueOf(flag))) {
+                    problems.add(ignored);
+                } else {
+                    read.warn(ignored);
+                }
             }
+        }
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
         }
     }
 
@@ -165,12 +180,6 @@ public final class Options {
                 warnings.add("--%s has no effect: %s".formatted(option.getKey().flagName(), effect.why()));
             }
         }
-        PeerDoor.withoutEffect(this)
-                .forEach(flag -> warnings.add(
-                        "--%s has no effect: --peer-auto-tls disables peer verification".formatted(flag.flagName())));
-        if (!ServerConfig.hasBcryptCost(this)) {
-            warnings.add("use default bcrypt cost instead of the invalid given cost");
-        }
         if (isSet(Flag.MAX_SNAPSHOTS)) {
             warnings.add("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
         }
@@ -202,8 +211,11 @@ public final class Options {
         return refusals;
     }
 
-    private boolean differsFromDefault(Flag flag) {
-        String value = get(flag);
+    boolean differsFromDefault(Flag flag) {
+        return differsFromDefault(flag, get(flag));
+    }
+
+    private static boolean differsFromDefault(Flag flag, String value) {
         if (flag.kind() == FlagKind.BOOL) {
             return !FlagKind.asBool(value).equals(FlagKind.asBool(flag.defaultValue()));
         }

@@ -1,7 +1,6 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.Listener.Traffic;
-import io.metastore.server.tls.CertificateFiles;
 import io.metastore.server.tls.CipherSuites;
 import io.metastore.server.tls.SelfSigned;
 import io.metastore.server.tls.TlsConfig;
@@ -16,14 +15,6 @@ import java.util.List;
  * @param leaderPriority this member's rank among its peers: a leader hands over to a healthy voter with a higher value
  */
 public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
-    private static final List<Flag> VERIFYING = List.of(
-            Flag.PEER_CLIENT_CERT_AUTH,
-            Flag.PEER_TRUSTED_CA_FILE,
-            Flag.PEER_CRL_FILE,
-            Flag.PEER_CERT_ALLOWED_CN,
-            Flag.PEER_CERT_ALLOWED_HOSTNAME,
-            Flag.PEER_CLIENT_CERT_FILE,
-            Flag.PEER_CLIENT_KEY_FILE);
 
     public PeerDoor {
         urls = List.copyOf(urls);
@@ -37,10 +28,7 @@ public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
     static PeerDoor from(TypedOptions typed, List<URI> urls, Path dataDir, int certYears) {
         Options options = typed.options();
         TlsConfig tls = isSelfSigned(options) ? selfSigned(options, urls, dataDir, certYears) : withFiles(typed);
-        if (!TlsOptions.list(options, Flag.PEER_CERT_ALLOWED_URI).isEmpty()
-                && (tls.server() == null || tls.trustedCa() == null)) {
-            typed.problems().add("--peer-cert-allowed-uri requires --peer-cert-file and --peer-trusted-ca-file");
-        }
+        SecurityFlags.checkPeers(typed, isSelfSigned(options), hasCertificate(options));
         for (URI url : urls) {
             if (TlsOptions.isTls(url) && !tls.hasServerCertificate()) {
                 typed.problems()
@@ -62,11 +50,6 @@ public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
                 || !options.get(Flag.PEER_KEY_FILE).isEmpty();
     }
 
-    /** Returns the verification flags that are set but ignored because of --peer-auto-tls, as in etcd. */
-    static List<Flag> withoutEffect(Options options) {
-        return isSelfSigned(options) ? VERIFYING.stream().filter(options::isSet).toList() : List.of();
-    }
-
     private static TlsConfig selfSigned(Options options, List<URI> urls, Path dataDir, int certYears) {
         Path directory = dataDir.resolve("fixtures").resolve("peer");
         return TlsConfig.verifyingNobody(
@@ -76,14 +59,9 @@ public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
     private static TlsConfig withFiles(TypedOptions typed) {
         Options options = typed.options();
         List<String> problems = typed.problems();
-        // etcd validates these only if a certificate is configured.
-        CertificateFiles client = hasCertificate(options)
-                ? TlsOptions.certificate(options, Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE, problems)
-                : null;
-        List<String> nameProblems = hasCertificate(options) ? problems : new ArrayList<>();
         return new TlsConfig(
                 TlsOptions.certificate(options, Flag.PEER_CERT_FILE, Flag.PEER_KEY_FILE, problems),
-                client,
+                TlsOptions.certificate(options, Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE, problems),
                 null,
                 TlsOptions.path(options, Flag.PEER_TRUSTED_CA_FILE),
                 typed.bool(Flag.PEER_CLIENT_CERT_AUTH),
@@ -93,7 +71,7 @@ public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
                         Flag.PEER_CERT_ALLOWED_HOSTNAME,
                         Flag.PEER_CERT_ALLOWED_CN,
                         Flag.PEER_CERT_ALLOWED_URI,
-                        nameProblems),
+                        problems),
                 !typed.bool(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION),
                 cipherSuites(options),
                 versions(options));

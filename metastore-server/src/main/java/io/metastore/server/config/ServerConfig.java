@@ -366,7 +366,7 @@ public record ServerConfig(
                 new AuthConfig(
                         options.get(Flag.AUTH_TOKEN),
                         Duration.ofSeconds(typed.orDefault(Flag.AUTH_TOKEN_TTL, Integer.MAX_VALUE)),
-                        bcryptCost(options),
+                        bcryptCost(typed),
                         typed.bool(Flag.STANDBY_DISABLE_AUTH),
                         typed.bool(Flag.RECHECK_WATCH_PERMISSIONS)),
                 HttpAccess.from(typed),
@@ -445,14 +445,11 @@ public record ServerConfig(
         return checkpoints;
     }
 
-    /** As in etcd, an invalid cost falls back to the default, with a warning. */
-    private static int bcryptCost(Options options) {
-        return Integer.parseInt(
-                hasBcryptCost(options) ? options.get(Flag.BCRYPT_COST) : Flag.BCRYPT_COST.defaultValue());
-    }
-
-    static boolean hasBcryptCost(Options options) {
-        return options.get(Flag.BCRYPT_COST).matches("0*([4-9]|[12][0-9]|3[01])");
+    /** As in etcd's configuration file, 0 selects the default. */
+    private static int bcryptCost(TypedOptions typed) {
+        return typed.options().get(Flag.BCRYPT_COST).equals("0")
+                ? Integer.parseInt(Flag.BCRYPT_COST.defaultValue())
+                : (int) typed.between(Flag.BCRYPT_COST, 4, 31);
     }
 
     private static StorageEngine engine(String name, List<String> problems) {

@@ -159,12 +159,6 @@ class ArgumentsTest {
                 .containsExactly("--backend-batch-limit has no effect: the storage engine is not bbolt");
         assertThat(warnings("--feature-gates=InitialCorruptCheck=true,PriorityRequest=true"))
                 .containsExactly("feature gate PriorityRequest has no effect: all requests have the same priority");
-        assertThat(warnings("--peer-auto-tls", "--peer-trusted-ca-file=x", "--peer-cert-allowed-cn=m1"))
-                .containsExactly(
-                        "--peer-trusted-ca-file has no effect: --peer-auto-tls disables peer verification",
-                        "--peer-cert-allowed-cn has no effect: --peer-auto-tls disables peer verification");
-        assertThat(warnings("--peer-trusted-ca-file=x", "--peer-cert-allowed-cn=m1"))
-                .isEmpty();
         assertThat(warnings("--max-snapshots=5"))
                 .containsExactly("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
         assertThat(warnings("--v2-deprecation=write-only"))

@@ -169,6 +169,7 @@ class ConfigFileTest {
     @Test
     void clientsMayBeAllowedByTheirCommonName() throws Exception {
         ServerConfig config = ServerConfig.from(read("""
+                listen-client-urls: https://127.0.0.1:1
                 client-transport-security: {cert-file: c, key-file: k, trusted-ca-file: ca, allowed-cn: [alice, bob]}
                 """));
 
@@ -178,6 +179,7 @@ class ConfigFileTest {
     @Test
     void clientsAndPeersMayBeAllowedByUri() throws Exception {
         ServerConfig config = ServerConfig.from(read("""
+                listen-client-urls: https://127.0.0.1:1
                 client-transport-security:
                   {cert-file: c, key-file: k, trusted-ca-file: ca, client-cert-auth: true, uri-as-user: true,
                    allowed-uri: ['spiffe://a/b', 'spiffe://a/c']}
@@ -195,8 +197,8 @@ class ConfigFileTest {
             client-transport-security: {cert-file: c, key-file: k, allowed-uri: ['a:b']}   | requires --trusted-ca-file
             client-transport-security: {trusted-ca-file: ca, uri-as-user: true}            | requires --client-cert-auth
             client-transport-security: {trusted-ca-file: ca, allowed-uri: [example.org/a]} | expected a URI
-            peer-transport-security: {cert-file: c, key-file: k, allowed-uri: ['a:b']}     | requires --peer-cert-file and
-            peer-transport-security: {auto-tls: true, trusted-ca-file: ca, allowed-uri: ['a:b']} | requires --peer-cert-file and
+            peer-transport-security: {cert-file: c, key-file: k, allowed-uri: ['a:b']}     | requires --peer-trusted-ca-file
+            peer-transport-security: {auto-tls: true, trusted-ca-file: ca, allowed-uri: ['a:b']} | has no effect with --peer-auto-tls
             """)
     void rejectsUriSettingsThatCannotTakeEffect(String text, String problem) {
         assertThatThrownBy(() -> ServerConfig.from(read(text)))

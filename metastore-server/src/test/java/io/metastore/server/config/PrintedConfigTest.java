@@ -31,6 +31,10 @@ class PrintedConfigTest {
                 "--print-config",
                 "--name=m1",
                 "--client-cert-auth",
+                "--trusted-ca-file=ca",
+                "--cert-file=c",
+                "--key-file=k",
+                "--listen-metrics-urls=https://127.0.0.1:1",
                 "--backend-batch-limit=5");
 
         assertThat(printed(options).lines())
@@ -58,7 +62,7 @@ class PrintedConfigTest {
                 options(
                         Map.of("ETCD_QUOTA_BACKEND_BYTES", "-1"),
                         "--name=m\\\"1",
-                        "--listen-client-urls=http://127.0.0.1:1,http://127.0.0.1:2",
+                        "--listen-client-urls=http://127.0.0.1:1,https://127.0.0.1:2",
                         "--advertise-client-urls=http://127.0.0.1:1",
                         "--watch-progress-notify-interval=1m30s",
                         "--cors=http://a:1,http://b:2",
@@ -69,6 +73,7 @@ class PrintedConfigTest {
                         "--cert-file=c",
                         "--key-file=k",
                         "--client-cert-allowed-hostname=a,b",
+                        "--trusted-ca-file=ca",
                         "--peer-cert-file=pc",
                         "--peer-key-file=pk",
                         "--audit-log=a.log"))) {

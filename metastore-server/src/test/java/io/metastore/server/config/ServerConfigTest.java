@@ -129,9 +129,6 @@ class ServerConfigTest {
     void outOfRangeValuesAreAdjustedAsInEtcd() throws Exception {
         assertThat(config("--watch-progress-notify-interval=5ms").watchProgressInterval())
                 .isEqualTo(Duration.ofMillis(100));
-        Options options = Options.of(Arguments.parse(List.of("--bcrypt-cost=3")), Map.of());
-        assertThat(ServerConfig.from(options).auth().bcryptCost()).isEqualTo(10);
-        assertThat(options.warnings()).containsExactly("use default bcrypt cost instead of the invalid given cost");
     }
 
     @ParameterizedTest
@@ -355,20 +352,6 @@ class ServerConfigTest {
                 .isTrue();
     }
 
-    /** etcd behaves the same way. */
-    @Test
-    void autoTlsSkipsVerificationRegardlessOfOtherFlags() throws Exception {
-        assertThat(config(
-                                "--peer-auto-tls",
-                                "--peer-trusted-ca-file=x",
-                                "--peer-client-cert-auth",
-                                "--peer-cert-allowed-cn=a",
-                                "--peer-cert-allowed-hostname=b")
-                        .peers()
-                        .tls())
-                .isEqualTo(config("--peer-auto-tls").peers().tls());
-    }
-
     @ParameterizedTest
     @CsvSource({
         "periodic, 1, PT1H",
@@ -388,6 +371,7 @@ class ServerConfigTest {
         "--cert-file=c",
         "--key-file=k",
         "--auto-tls",
+        "--listen-metrics-urls=https://127.0.0.1:2",
         "--peer-cert-file=c",
         "--peer-key-file=k",
         "--peer-client-cert-file=c",
@@ -449,7 +433,7 @@ class ServerConfigTest {
             case STORAGE_ENGINE -> "memory";
             case MEMORY_BUDGET -> "268435456";
             case BACKUP_S3_ENDPOINT -> "http://127.0.0.1:7";
-            case STANDBY_OF -> "https://127.0.0.1:7";
+            case STANDBY_OF, LISTEN_METRICS_URLS -> "https://127.0.0.1:7";
             case BACKUP_S3_ADDRESSING -> "virtual";
             case BACKUP_S3_SSE -> "aws:kms:dsse";
             default ->

@@ -21,14 +21,11 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Creates the token provider that {@code --auth-token} specifies (etcd: server/auth/options.go).
  */
 public final class TokenOptions {
-    private static final Logger LOG = LoggerFactory.getLogger(TokenOptions.class);
     private static final Duration DEFAULT_JWT_TTL = Duration.ofMinutes(5);
     private static final Set<String> KNOWN = Set.of("sign-method", "pub-key", "priv-key", "ttl");
 
@@ -85,7 +82,7 @@ public final class TokenOptions {
     private JwtTokens jwt(Map<String, String> options, InstantSource clock) throws InvalidOptionsException {
         for (String name : options.keySet()) {
             if (!KNOWN.contains(name)) {
-                LOG.warn("unknown JWT option option={}", name);
+                throw invalid("unknown JWT option " + name);
             }
         }
         String method = options.getOrDefault("sign-method", "");

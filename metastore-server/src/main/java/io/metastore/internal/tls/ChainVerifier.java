@@ -250,6 +250,12 @@ public final class ChainVerifier {
         return issuers;
     }
 
+    /** Whether signatures lead from a trusted certificate to the leaf. It checks nothing else, such as dates. */
+    public static boolean descendsFrom(X509Certificate root, X509Certificate[] presented) {
+        return root.equals(presented[0])
+                || issuersUnder(root, presented).stream().anyMatch(ca -> isSignedBy(presented[0], ca));
+    }
+
     private static boolean isSignedBy(X509Certificate certificate, X509Certificate issuer) {
         if (!certificate.getIssuerX500Principal().equals(issuer.getSubjectX500Principal())) {
             return false;

@@ -37,7 +37,18 @@ public final class PeerDialer {
                 SslHandler handler = "https".equals(url.getScheme())
                         ? tls.newHandler(PeerLoop.BUFFERS, target.host(), target.port())
                         : null;
-                loop.execute(new Attempt(target, addresses.iterator(), handler, loop, connected, failed)::tryNext);
+                loop.execute(new Attempt(
+                        target,
+                        addresses.iterator(),
+                        handler,
+                        loop,
+                        channel -> {
+                            if (handler != null) {
+                                tls.secure(channel, handler);
+                            }
+                            connected.accept(channel);
+                        },
+                        failed)::tryNext);
             } catch (UnknownHostException | RuntimeException failure) {
                 loop.execute(() -> failed.accept(failure));
             }
@@ -68,9 +79,7 @@ public final class PeerDialer {
             channel.connect(new InetSocketAddress(addresses.next(), target.port()))
                     .addListener(result -> {
                         if (result.isSuccess()) {
-                            if (tls != null) {
-                                channel.pipeline().addFirst(tls);
-                            }
+
                             connected.accept(channel);
                             return;
                         }

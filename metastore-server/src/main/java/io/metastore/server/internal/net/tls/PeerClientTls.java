@@ -9,6 +9,7 @@ import io.metastore.server.internal.base.auth.SecretFiles;
 import io.metastore.server.tls.CertificateFiles;
 import io.metastore.server.tls.TlsConfig;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -16,6 +17,8 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.List;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -34,13 +37,20 @@ public final class PeerClientTls {
             ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
             "h2");
 
+    /** @param cas the contents of the CA file; empty if there is none */
+    private record Loaded(Contexts contexts, List<X509Certificate> cas) {}
+
     private final TlsConfig config;
+    private final RevocationList revoked;
+    private final TrustMonitor monitor;
     private final ProviderFallback fallback = new ProviderFallback();
     /** If no TLS files are configured, this is null until the first TLS connection to a peer. */
-    private volatile @Nullable ReloadedContext<Contexts> context;
+    private volatile @Nullable ReloadedContext<Loaded> context;
 
     private PeerClientTls(TlsConfig config) {
         this.config = config;
+        this.revoked = new RevocationList(config.crl());
+        this.monitor = new TrustMonitor(revoked, () -> current().cas());
     }
 
     /**
@@ -54,40 +64,55 @@ public final class PeerClientTls {
             SecretFiles.warnIfShared(config.client().key());
         }
         if (config.hasServerCertificate() || config.client() != null || config.trustedCa() != null) {
-            tls.context = read(config);
+            tls.context = tls.read();
         }
         return tls;
     }
 
-    private static ReloadedContext<Contexts> read(TlsConfig config) throws IOException {
+    private ReloadedContext<Loaded> read() throws IOException {
         CertificateFiles shown = config.client() != null ? config.client() : config.server();
         return new ReloadedContext<>(
                 shown == null ? null : shown.certificate(),
                 shown == null ? null : shown.key(),
                 config.trustedCa(),
-                files -> context(config, files));
+                this::context);
     }
 
     /** Creates the handler of a connection whose owner reconnects after a failed handshake. */
     public SslHandler newHandler(ByteBufAllocator allocator, String host, int port) {
-        return fallback.newHandler(current(), host + ":" + port, chosen -> chosen.newHandler(allocator, host, port));
+        return fallback.newHandler(
+                current().contexts(), host + ":" + port, chosen -> chosen.newHandler(allocator, host, port));
+    }
+
+    /** Starts the handshake of a handler from {@link #newHandler}. The channel is closed if the peer later loses its trust. */
+    public void secure(Channel channel, SslHandler handler) {
+        if (config.trustedCa() != null) {
+            List<X509Certificate> cas = current().cas();
+            handler.handshakeFuture().addListener(done -> {
+                if (done.isSuccess()) {
+                    monitor.add(
+                            channel, ClientCertificates.chainOf(handler.engine().getSession()), cas);
+                }
+            });
+        }
+        channel.pipeline().addFirst(handler);
     }
 
     /** Returns the context for a gRPC channel. It accepts every form of certificate at the first attempt. */
     public SslContext context() {
-        return current().jdk();
+        return current().contexts().jdk();
     }
 
-    private Contexts current() {
-        ReloadedContext<Contexts> instance = context;
+    private Loaded current() {
+        ReloadedContext<Loaded> instance = context;
         return (instance == null ? createContext() : instance).current();
     }
 
-    private synchronized ReloadedContext<Contexts> createContext() {
-        ReloadedContext<Contexts> instance = context;
+    private synchronized ReloadedContext<Loaded> createContext() {
+        ReloadedContext<Loaded> instance = context;
         if (instance == null) {
             try {
-                instance = read(config);
+                instance = read();
             } catch (IOException unusable) {
                 throw new UncheckedIOException(unusable);
             }
@@ -101,7 +126,7 @@ public final class PeerClientTls {
         return context != null;
     }
 
-    private static Contexts context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
+    private Loaded context(TlsFiles files) throws GeneralSecurityException, SSLException {
         MemberTrustManager trust =
                 config.isSelfSigned() ? MemberTrustManager.unverified() : MemberTrustManager.of(files.trustedCas());
         if (TrustDomains.applyTo(config)) {
@@ -109,12 +134,17 @@ public final class PeerClientTls {
         }
         SslContextBuilder builder = SslContextBuilder.forClient()
                 .applicationProtocolConfig(PROTOCOLS)
-                .trustManager(trust.withServerCheck(leaf -> CertificateNames.check(config.allowed(), leaf))
+                .trustManager(trust.withServerCheck(leaf -> {
+                            revoked.check(leaf);
+                            CertificateNames.check(config.allowed(), leaf);
+                        })
                         .forAnyHostIf(leaf -> CertificateNames.hasAllowedUri(config.allowed(), leaf)
                                 && SubjectAltNames.namesNoHost(leaf)));
         if (files.certificate().length > 0) {
             builder.keyManager(PresentedChain.of(files));
         }
-        return new Contexts(builder, config, files, true);
+        return new Loaded(
+                new Contexts(builder, config, files, true),
+                config.trustedCa() == null ? List.of() : List.of(files.trustedCas()));
     }
 }

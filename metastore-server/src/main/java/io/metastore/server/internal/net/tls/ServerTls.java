@@ -6,7 +6,6 @@ import io.metastore.internal.tls.PresentedChain;
 import io.metastore.internal.tls.ReloadedContext;
 import io.metastore.internal.tls.TlsFiles;
 import io.metastore.server.internal.base.auth.SecretFiles;
-import io.metastore.server.tls.AllowedNames;
 import io.metastore.server.tls.CertificateFiles;
 import io.metastore.server.tls.TlsConfig;
 import io.netty.buffer.ByteBuf;
@@ -26,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -51,23 +51,27 @@ public final class ServerTls {
             "h2",
             "http/1.1");
 
-    /** The trust domains of the files that verify a connection, which may be replaced during its handshake. */
-    private static final AttributeKey<TrustDomains> TRUST_DOMAINS = AttributeKey.valueOf(ServerTls.class, "domains");
+    /** The files that verify a connection, which may be replaced during its handshake. */
+    private static final AttributeKey<Loaded> LOADED = AttributeKey.valueOf(ServerTls.class, "loaded");
 
-    private record Loaded(Contexts contexts, TrustDomains domains) {}
+    private record Loaded(Contexts contexts, TrustDomains domains, List<X509Certificate> cas) {}
 
     private final TlsConfig config;
     private final Executor lookups;
     private final ClientCertificates clients;
+    private final TrustMonitor monitor;
     private final ReloadedContext<Loaded> context;
     private final ProviderFallback fallback = new ProviderFallback();
 
     private ServerTls(TlsConfig config, CertificateFiles shown, Executor lookups) throws IOException {
         this.config = config;
         this.lookups = lookups;
-        this.clients = new ClientCertificates(config.crl(), config.allowed(), config.uriAsUser());
+        RevocationList revoked = new RevocationList(config.crl());
+        revoked.read();
+        this.clients = new ClientCertificates(revoked, config.allowed(), config.uriAsUser());
         this.context = new ReloadedContext<>(
                 shown.certificate(), shown.key(), config.trustedCa(), files -> context(config, shown, files));
+        this.monitor = new TrustMonitor(revoked, () -> context.current().cas());
     }
 
     /**
@@ -78,21 +82,7 @@ public final class ServerTls {
     public static ServerTls load(TlsConfig config, Executor lookups) throws IOException {
         CertificateFiles shown = certificateOf(config);
         SecretFiles.warnIfShared(shown.key());
-        if (!config.requiresClientCertificate()
-                && (config.crl() != null || !config.allowed().equals(AllowedNames.ANY))) {
-            LOG.warn(
-                    "allowed names and revocation lists have no effect: without a trusted CA no "
-                            + "client certificate is requested cert-file={}",
-                    shown.certificate());
-        }
-        if (config.requiresClientCertificate() && config.trustedCa() == null) {
-            LOG.warn(
-                    "without a trusted CA file, every system CA can issue client certificates for this port cert-file={}",
-                    shown.certificate());
-        }
-        ServerTls tls = new ServerTls(config, shown, lookups);
-        tls.clients.readRevoked();
-        return tls;
+        return new ServerTls(config, shown, lookups);
     }
 
     private static CertificateFiles certificateOf(TlsConfig config) throws IOException {
@@ -117,7 +107,7 @@ public final class ServerTls {
     /** Like {@link #newHandler(Channel, ByteBuf)}, with an executor for the costly steps of the handshake. */
     public SslHandler newHandler(Channel channel, ByteBuf hello, Executor tasks) {
         Loaded loaded = context.current();
-        channel.attr(TRUST_DOMAINS).set(loaded.domains());
+        channel.attr(LOADED).set(loaded);
         Contexts current = loaded.contexts();
         if (!config.requiresClientCertificate()) {
             return newHandler(current.preferred(), channel, tasks);
@@ -157,7 +147,8 @@ public final class ServerTls {
 
     /**
      * Checks the client certificate's revocation status and names after the handshake. This also
-     * covers resumed sessions, whose handshake verifies no certificate.
+     * covers resumed sessions, whose handshake verifies no certificate. The connection is closed if the
+     * certificate later loses its trust.
      * @return the user that the certificate names by its common name or URI; null if there is none
      * @throws CertificateException if the connection must be closed
      */
@@ -165,8 +156,12 @@ public final class ServerTls {
         if (!config.requiresClientCertificate()) {
             return null;
         }
-        TrustDomains domains = channel.attr(TRUST_DOMAINS).get();
-        return clients.check(session, leaf -> TrustDomains.applyTo(config) && domains.isForeign(leaf));
+        Loaded loaded = channel.attr(LOADED).get();
+        X509Certificate[] chain = ClientCertificates.chainOf(session);
+        String user = clients.check(
+                chain, leaf -> TrustDomains.applyTo(config) && loaded.domains().isForeign(leaf));
+        monitor.add(channel, chain, loaded.cas());
+        return user;
     }
 
     /** Describes the verified certificate of a client for the audit log; null if there is none. It grants no access. */
@@ -221,6 +216,7 @@ public final class ServerTls {
                     shown.certificate(),
                     domains.named());
         }
-        return new Loaded(new Contexts(builder, config, files, config.requiresClientCertificate()), domains);
+        return new Loaded(
+                new Contexts(builder, config, files, config.requiresClientCertificate()), domains, List.of(cas));
     }
 }

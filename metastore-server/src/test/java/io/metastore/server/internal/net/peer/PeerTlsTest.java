@@ -362,6 +362,23 @@ class PeerTlsTest {
         assertAccepted(13, first, mutual(ca.issue("m3")));
     }
 
+    /** The leader dials its followers, so this direction carries the data. */
+    @Test
+    void callerLeavesAPeerWhoseCertificateIsRevoked() throws Exception {
+        Issued stolen = ca.issue("m1");
+        URI first = member(11, mutual(stolen), mutual(stolen));
+        TlsSettings calling = new TlsSettings(ca.issue("m2"));
+        calling.revoked = directory.resolve("revoked.crl");
+        ca.revoke(calling.revoked);
+        assertAccepted(12, first, calling.config());
+
+        ca.revoke(calling.revoked, stolen);
+
+        Eventually.await(
+                BOUND, () -> "the connection closes", () -> networks.get(1).connectedFor(11) == null);
+        assertRejected(13, first, calling.config());
+    }
+
     @Test
     void plainTextAndTlsDoNotMix() throws Exception {
         TlsConfig mine = mutual(ca.issue("m1"));

@@ -22,10 +22,15 @@ import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseLeasesRequest;
+import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.LockResponse;
+import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -34,6 +39,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.auth.SecretFiles;
 import io.metastore.server.internal.net.tls.TestCa.Issued;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
+import io.metastore.server.internal.services.grpc.watch.WatchCall;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.tls.SelfSigned;
@@ -82,6 +88,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Tests one TLS port with gRPC and HTTP clients and all kinds of certificates. */
@@ -449,19 +456,6 @@ class ClientTlsTest {
         assertThat(put(ca, null)).isEqualTo(Status.Code.OK);
     }
 
-    @ParameterizedTest
-    @CsvSource({"false, 1", "true, 0"})
-    void allowedNamesWithoutClientCertAuthLogAWarning(boolean certAuth, int warnings) throws Exception {
-        Map<Flag, String> options = Map.of(
-                Flag.CLIENT_CERT_ALLOWED_CN,
-                "alice",
-                Flag.TRUSTED_CA_FILE,
-                certAuth ? ca.certificate().toString() : "");
-        assertThat(loggedAtStart(ServerTls.class, options))
-                .filteredOn(line -> line.contains("lists have no effect") && line.endsWith(certificate.toString()))
-                .hasSize(warnings);
-    }
-
     private List<String> loggedAtStart(Class<?> by, Map<Flag, String> options) throws Exception {
         Logger logger = (Logger) LoggerFactory.getLogger(by);
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
@@ -549,6 +543,76 @@ class ClientTlsTest {
         assertThat(put(ca, ca.issue("another"))).isEqualTo(Status.Code.UNAVAILABLE);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void openWatchEndsWhenItsCertificateIsRevokedOrItsCaIsRemoved(boolean revoke) throws Exception {
+        Path list = directory.resolve("crl.der");
+        ca.revoke(list);
+        TestCa other = new TestCa(directory, "other");
+        Path cas = Files.writeString(
+                directory.resolve("cas.pem"),
+                Files.readString(ca.certificate()) + Files.readString(other.certificate()));
+        startMutual(Map.of(Flag.CLIENT_CRL_FILE, list.toString(), Flag.TRUSTED_CA_FILE, cas.toString()));
+        Issued stolen = (revoke ? ca : other).issue("stolen");
+        // The innocent connection is the older one, so it is checked before the other is closed.
+        ManagedChannel innocent = channel(ca, (revoke ? ca : ca.intermediate("below", "EC")).issue("innocent"));
+        ManagedChannel thief = channel(ca, stolen);
+        try {
+            WatchCall kept = watchOf(innocent);
+            WatchCall lost = watchOf(thief);
+
+            if (revoke) {
+                ca.revoke(list, stolen);
+            } else {
+                Files.copy(ca.certificate(), cas, StandardCopyOption.REPLACE_EXISTING);
+            }
+
+            assertThat(lost.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            AuthFixture.put(innocent, "k");
+            assertThat(kept.next().getEventsCount()).isEqualTo(1);
+        } finally {
+            innocent.shutdownNow();
+            thief.shutdownNow();
+        }
+    }
+
+    private static WatchCall watchOf(ManagedChannel channel) throws InterruptedException {
+        WatchCall watch = WatchCall.open(channel);
+        watch.create("k");
+        assertThat(watch.next().getCreated()).isTrue();
+        return watch;
+    }
+
+    @Test
+    void certificateThatNamesNoUserCanMonitorButHasNoLeases() throws Exception {
+        startMutual(Map.of(Flag.BCRYPT_COST, "4"));
+        ManagedChannel alice = channel(ca, ca.issue("alice"));
+        ManagedChannel monitor = channel(ca, ca.issue("monitor"));
+        try {
+            new AuthFixture(alice).setUp().enable();
+            LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+            long id = LeaseGrpc.newBlockingStub(alice).leaseGrant(grant).getID();
+
+            var leases = LeaseGrpc.newBlockingStub(monitor);
+            assertThat(List.of(
+                            AuthFixture.failure(() -> leases.leaseGrant(grant)),
+                            AuthFixture.failure(() -> leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance())),
+                            AuthFixture.failure(() -> leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
+                                    .setID(id)
+                                    .build())),
+                            AuthFixture.failure(() -> leases.leaseRevoke(
+                                    LeaseRevokeRequest.newBuilder().setID(id).build()))))
+                    .allMatch(failure -> failure.startsWith("PERMISSION_DENIED"));
+            assertThat(MaintenanceGrpc.newBlockingStub(monitor)
+                            .status(StatusRequest.getDefaultInstance())
+                            .getLeader())
+                    .isNotZero();
+        } finally {
+            alice.shutdownNow();
+            monitor.shutdownNow();
+        }
+    }
+
     @Test
     void certificatesMustBeForAnAllowedName() throws Exception {
         startMutual(Map.of(Flag.CLIENT_CERT_ALLOWED_HOSTNAME, "elsewhere,example.com"));
@@ -632,8 +696,14 @@ class ClientTlsTest {
     @Test
     void plaintextPortClosesTlsConnections() throws Exception {
         start(Map.of(
-                Flag.LISTEN_CLIENT_URLS, "http://127.0.0.1:0",
-                Flag.ADVERTISE_CLIENT_URLS, "http://127.0.0.1:0"));
+                Flag.CERT_FILE,
+                "",
+                Flag.KEY_FILE,
+                "",
+                Flag.LISTEN_CLIENT_URLS,
+                "http://127.0.0.1:0",
+                Flag.ADVERTISE_CLIENT_URLS,
+                "http://127.0.0.1:0"));
 
         assertThatThrownBy(() -> handshake("TLSv1.3")).isInstanceOf(IOException.class);
         assertThat(exchange("GET /health HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200 OK");

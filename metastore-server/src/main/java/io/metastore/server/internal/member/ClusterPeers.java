@@ -89,8 +89,20 @@ public final class ClusterPeers {
                         || history.precedesForce()
                         || seat.former().stream().anyMatch(member -> !members.wasRemoved(member.id())));
 
+        // The list can lag behind the log until the member has caught up.
+        BooleanSupplier alone = () -> members.members().stream().allMatch(member -> member.id() == self)
+                && (caughtUp.isDone()
+                        || (!exits.dataLoss().hadOthersInLog()
+                                && contacts.stream().allMatch(contact -> contact.id() == self)));
         View view = new View(
-                state, seat, listIsOwn, () -> caughtUp.isDone() ? List.of() : stored, file.index(), exits, joins);
+                state,
+                seat,
+                listIsOwn,
+                alone,
+                () -> caughtUp.isDone() ? List.of() : stored,
+                file.index(),
+                exits,
+                joins);
         PeerNetwork network = listen(
                 config,
                 seat.identity(),
@@ -227,6 +239,7 @@ public final class ClusterPeers {
         private final long self;
         private final List<Member> former;
         private final BooleanSupplier listIsOwn;
+        private final BooleanSupplier alone;
         private final Supplier<List<Member>> possiblyNewer;
         private final long storedIndex;
         private final ExitWatch exits;
@@ -236,6 +249,7 @@ public final class ClusterPeers {
                 StateMachine state,
                 Seat seat,
                 BooleanSupplier listIsOwn,
+                BooleanSupplier alone,
                 Supplier<List<Member>> possiblyNewer,
                 long storedIndex,
                 ExitWatch exits,
@@ -245,6 +259,7 @@ public final class ClusterPeers {
             this.self = seat.identity().memberId();
             this.former = seat.former();
             this.listIsOwn = listIsOwn;
+            this.alone = alone;
             this.possiblyNewer = possiblyNewer;
             this.storedIndex = storedIndex;
             this.exits = exits;
@@ -287,6 +302,11 @@ public final class ClusterPeers {
         @Override
         public List<URI> updatedUrls() {
             return exits.machine().furtherUrls(listedUrls(self));
+        }
+
+        @Override
+        public boolean isAlone() {
+            return alone.getAsBoolean();
         }
 
         @Override

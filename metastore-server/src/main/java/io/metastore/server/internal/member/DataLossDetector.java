@@ -29,6 +29,8 @@ public final class DataLossDetector {
     /** Whether this member bootstrapped alone and its log had no other member when opened. */
     private volatile boolean alone;
 
+    private volatile boolean othersInLog;
+
     @GuardedBy("this")
     private boolean served;
 
@@ -62,6 +64,12 @@ public final class DataLossDetector {
     /** Records that the log has other members. After a crash the state can lag behind the log. */
     public void hasOthersInLog() {
         alone = false;
+        othersInLog = true;
+    }
+
+    /** Whether the log had other members when it was opened; false until then. */
+    boolean hadOthersInLog() {
+        return othersInLog;
     }
 
     /**

@@ -27,6 +27,7 @@ public final class JoinRequests {
     private record Running(Replica replica, Membership membership, Executor worker) {}
 
     private final boolean automatic;
+    private final boolean clientsNeedCertificates;
     private final int maxLearners;
 
     /** Requests are not queued, because a late one could replace the member that an earlier one has added. */
@@ -36,6 +37,7 @@ public final class JoinRequests {
 
     public JoinRequests(ServerConfig config) {
         this.automatic = config.initialCluster().automatic();
+        this.clientsNeedCertificates = config.front().tls().requiresClientCertificate();
         this.maxLearners = config.maxLearners();
     }
 
@@ -80,6 +82,7 @@ public final class JoinRequests {
         JoinRule rule = new JoinRule(
                 automatic,
                 verified || !replica.state().auth().state().enabled(),
+                verified || !clientsNeedCertificates,
                 maxLearners,
                 id -> id == replica.memberId() || replica.peers().isConnected(id),
                 now.membership::isReady);

@@ -10,10 +10,17 @@ import java.util.function.LongPredicate;
  *
  * @param automatic whether the leader runs with {@code --initial-cluster-state=auto}
  * @param trusted whether auth is disabled, or the caller has a verified certificate
+ * @param admitsNewNames whether clients need no certificate, or the caller has a verified one
  * @param running whether a member is the leader or connected to it
  * @param caughtUp whether a learner has nearly all of the log
  */
-record JoinRule(boolean automatic, boolean trusted, int maxLearners, LongPredicate running, LongPredicate caughtUp) {
+record JoinRule(
+        boolean automatic,
+        boolean trusted,
+        boolean admitsNewNames,
+        int maxLearners,
+        LongPredicate running,
+        LongPredicate caughtUp) {
     static final String NOT_OPTED_IN =
             "the running members must use --initial-cluster-state=auto too; otherwise add this"
                     + " member with etcdctl member add";
@@ -52,6 +59,10 @@ record JoinRule(boolean automatic, boolean trusted, int maxLearners, LongPredica
         }
         if (!earlier.isEmpty()) {
             return new Add(earlier.get(0).id());
+        }
+        if (!admitsNewNames) {
+            return new Refuse("clients need certificates, so a new member needs a verified peer certificate"
+                    + " (--peer-trusted-ca-file); otherwise add it with etcdctl member add");
         }
         // The limit protects the leader from concurrent transfers. A dead or idle learner would hold its place forever.
         List<Member> loading = members.stream()

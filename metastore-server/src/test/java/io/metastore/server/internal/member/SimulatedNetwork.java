@@ -251,6 +251,11 @@ final class SimulatedNetwork {
         }
 
         @Override
+        public boolean isAlone() {
+            return pod.applied() != null && pod.applied().members().stream().allMatch(one -> one.id() == pod.id());
+        }
+
+        @Override
         public boolean wasRemoved(long member) {
             return pod.process.host.removed().contains(member);
         }

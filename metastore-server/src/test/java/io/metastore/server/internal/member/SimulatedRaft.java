@@ -133,7 +133,7 @@ final class SimulatedRaft {
     // Membership changes
 
     long admit(SimulatedPod leader, Member joiner) {
-        JoinRule.Decision decision = new JoinRule(true, true, 1, id -> reaches(leader, id), id -> true)
+        JoinRule.Decision decision = new JoinRule(true, true, true, 1, id -> reaches(leader, id), id -> true)
                 .decide(leader.volume.log.members(), joiner);
         if (decision instanceof JoinRule.Reuse reuse) {
             return reuse.id();

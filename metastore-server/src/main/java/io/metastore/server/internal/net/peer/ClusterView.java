@@ -25,6 +25,11 @@ public interface ClusterView {
         return 0;
     }
 
+    /** Whether this member's log and lists name no other member. It then needs no peer to learn of a new one. */
+    default boolean isAlone() {
+        return false;
+    }
+
     MembersResponse members();
 
     /**

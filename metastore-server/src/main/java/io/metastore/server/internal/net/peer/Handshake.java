@@ -135,6 +135,12 @@ public class Handshake {
         if (caller.toHasServed() && !cluster.remembersServing(caller.from())) {
             return mismatch("member %x does not know that it has served: its data may be gone", self);
         }
+        // A member with peers may have missed the addition of its caller. This comes last, so that the reports above
+        // still arrive.
+        if (cluster.isAlone() && !kept.contains(caller.from())) {
+            return Status.UNAVAILABLE.withDescription(
+                    "the caller is no member of this cluster; add it with etcdctl member add");
+        }
         return null;
     }
 

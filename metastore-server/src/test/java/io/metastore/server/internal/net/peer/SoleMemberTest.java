@@ -1,0 +1,89 @@
+package io.metastore.server.internal.net.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.api.peer.MembersResponse;
+import io.metastore.api.rpc.ClusterGrpc;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.api.rpc.ResponseHeader;
+import io.metastore.api.rpc.StatusRequest;
+import io.metastore.server.config.Flag;
+import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.internal.services.grpc.EmbeddedMember;
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.FreePorts;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+@Tag("member")
+class SoleMemberTest {
+    private final URI url = URI.create("http://127.0.0.1:" + FreePorts.next());
+    private final URI callerUrl = URI.create("http://127.0.0.1:" + FreePorts.next());
+
+    @Test
+    void peerPortServesOnlyAnAddedMember(@TempDir Path directory) throws Exception {
+        Map<Flag, String> flags =
+                Map.of(Flag.LISTEN_PEER_URLS, url.toString(), Flag.INITIAL_ADVERTISE_PEER_URLS, url.toString());
+        try (EmbeddedMember member = EmbeddedMember.start(directory, StorageEngine.MEMORY, flags)) {
+            ResponseHeader ids = MaintenanceGrpc.newBlockingStub(member.channel())
+                    .status(StatusRequest.getDefaultInstance())
+                    .getHeader();
+            try (PeerNetwork stranger = caller(1, ids)) {
+                assertThat(stranger.connect(0).awaitReachable(ids.getMemberId(), 1_500))
+                        .isFalse();
+            }
+
+            long id = ClusterGrpc.newBlockingStub(member.channel())
+                    .memberAdd(MemberAddRequest.newBuilder()
+                            .addPeerURLs(callerUrl.toString())
+                            .setIsLearner(true)
+                            .build())
+                    .getMember()
+                    .getID();
+
+            try (PeerNetwork added = caller(id, ids)) {
+                Eventually.await(
+                        Duration.ofSeconds(20),
+                        () -> "a connection",
+                        () -> added.connectedFor(ids.getMemberId()) != null);
+            }
+        }
+    }
+
+    private PeerNetwork caller(long id, ResponseHeader callee) throws IOException {
+        var settings = new PeerNetwork.Settings(
+                callee.getClusterId(),
+                id,
+                List.of(callerUrl),
+                List.of(),
+                null,
+                TestDialers.plain(),
+                1 << 20,
+                "test-",
+                Duration.ofSeconds(1),
+                reporter -> {});
+        PeerNetwork network = PeerNetwork.start(settings, new ClusterView() {
+            @Override
+            public boolean wasRemoved(long member) {
+                return false;
+            }
+
+            @Override
+            public MembersResponse members() {
+                return MembersResponse.getDefaultInstance();
+            }
+        });
+        network.suggest(callee.getMemberId(), List.of(url));
+        return network;
+    }
+}

@@ -1,19 +1,19 @@
 package io.metastore.storage.auth;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.Role;
 import io.metastore.api.rpc.User;
 import io.metastore.storage.mvcc.KeyRange;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,25 +27,19 @@ public final class AuthState {
     static final AuthState INITIAL =
             new AuthState(false, 1, Collections.emptySortedMap(), Collections.emptySortedMap());
 
-    /** Bounds the cached merged permissions, which can grow with users times permissions. */
-    private static final long MAX_MERGED_BYTES = Runtime.getRuntime().maxMemory() / 16;
-
-    private static final int RANGE_BYTES = 128;
-
     private final boolean enabled;
     private final long revision;
     private final SortedMap<String, User> users;
     private final SortedMap<String, Role> roles;
-    // Merged on first use, because most users send no request between two auth changes.
-    private final Map<String, Rights> rights = new ConcurrentHashMap<>();
-    private final Map<List<String>, Rights> rightsByRoles = new ConcurrentHashMap<>();
-    private final AtomicLong mergedBytes = new AtomicLong();
+    // Indexed on first use, because most roles are not used between two auth changes. The roles of a user are never
+    // merged: that would take memory for users times permissions.
+    private final Map<String, Permissions> byRole = new ConcurrentHashMap<>();
+    private final Map<String, Rights> byUser = new ConcurrentHashMap<>();
 
-    /** The effective permissions of one user. */
-    private record Rights(boolean root, Permissions permissions) {
-
+    /** The permissions of one user, with a set of keys for each role. */
+    private record Rights(boolean root, List<KeySet> readable, List<KeySet> writable) {
         boolean allow(KeyRange range, boolean write) {
-            return root || (write ? permissions.allowWrite(range) : permissions.allowRead(range));
+            return root || KeySet.cover(write ? writable : readable, range);
         }
     }
 
@@ -155,7 +149,7 @@ public final class AuthState {
             return List.of(KeyRange.ALL);
         }
         Rights known = rightsOf(user);
-        return known == null ? List.of() : known.permissions().readableRanges();
+        return known == null ? List.of() : KeySet.union(known.readable());
     }
 
     private boolean mayTouch(String name, KeyRange range, boolean write) {
@@ -164,36 +158,25 @@ public final class AuthState {
     }
 
     private @Nullable Rights rightsOf(String name) {
-        Rights known = rights.get(name);
+        Rights known = byUser.get(name);
         if (known == null) {
             User user = users.get(name);
             if (user == null) {
                 return null;
             }
-            if (mergedBytes.get() > MAX_MERGED_BYTES) {
-                mergedBytes.set(0);
-                rights.clear();
-                rightsByRoles.clear();
-            }
-            known = rightsByRoles.computeIfAbsent(
-                    List.copyOf(user.getRolesList()),
-                    names -> new Rights(names.contains(Names.ROOT), permissionsOf(user)));
-            rights.put(name, known);
+            // A role that does not exist grants nothing.
+            List<Permissions> granted = user.getRolesList().stream()
+                    .filter(roles::containsKey)
+                    .map(role ->
+                            byRole.computeIfAbsent(role, found -> Permissions.of(requireNonNull(roles.get(found)))))
+                    .toList();
+            known = new Rights(
+                    user.getRolesList().contains(Names.ROOT),
+                    granted.stream().map(Permissions::readable).toList(),
+                    granted.stream().map(Permissions::writable).toList());
+            byUser.put(name, known);
         }
         return known;
-    }
-
-    /** A role that does not exist grants nothing. */
-    private Permissions permissionsOf(User user) {
-        List<Permission> granted = new ArrayList<>();
-        for (String name : user.getRolesList()) {
-            Role role = roles.get(name);
-            if (role != null) {
-                granted.addAll(role.getKeyPermissionList());
-                mergedBytes.addAndGet(role.getSerializedSize() + (long) RANGE_BYTES * role.getKeyPermissionCount());
-            }
-        }
-        return new Permissions(granted);
     }
 
     /**

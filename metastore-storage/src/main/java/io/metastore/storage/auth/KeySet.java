@@ -45,18 +45,32 @@ final class KeySet {
         return secondEndsLater ? new KeyRange(first.start(), secondEnd) : first;
     }
 
-    List<KeyRange> ranges() {
-        return List.copyOf(byStart.values());
+    /** Returns the keys of all the sets as sorted, disjoint ranges. */
+    static List<KeyRange> union(List<KeySet> sets) {
+        List<KeyRange> all =
+                sets.stream().flatMap(set -> set.byStart.values().stream()).toList();
+        return List.copyOf(new KeySet(all).byStart.values());
     }
 
-    /** Whether the set covers the whole range. For an empty range, it must contain the start key. */
-    boolean contains(KeyRange range) {
-        Map.Entry<Key, KeyRange> candidate = byStart.floorEntry(range.start());
-        if (candidate == null || !candidate.getValue().contains(range.start())) {
-            return false;
-        }
-        Key end = candidate.getValue().end();
+    /** Whether the sets together cover the whole range. For an empty range, one must contain the start key. */
+    static boolean cover(List<KeySet> sets, KeyRange range) {
         Key rangeEnd = range.end();
-        return end == null || (rangeEnd != null && rangeEnd.compareTo(end) <= 0);
+        Key uncovered = range.start();
+        // The sets take turns at extending the covered part, until none of them can.
+        for (int turn = 0, misses = 0; misses < sets.size(); turn++) {
+            Map.Entry<Key, KeyRange> candidate =
+                    sets.get(turn % sets.size()).byStart.floorEntry(uncovered);
+            if (candidate == null || !candidate.getValue().contains(uncovered)) {
+                misses++;
+                continue;
+            }
+            Key end = candidate.getValue().end();
+            if (end == null || (rangeEnd != null && rangeEnd.compareTo(end) <= 0)) {
+                return true;
+            }
+            uncovered = end;
+            misses = 0;
+        }
+        return false;
     }
 }

@@ -71,6 +71,14 @@ public final class StreamWatches {
         if (forbidden != null) {
             return forbidden;
         }
+        String unfit = admit(request, range);
+        if (unfit != null) {
+            guard.release(range);
+        }
+        return unfit;
+    }
+
+    private @Nullable String admit(WatchCreateRequest request, KeyRange range) {
         if (range.isEmpty()) {
             return WatchCancelReason.EMPTY_RANGE.text();
         }
@@ -209,6 +217,7 @@ public final class StreamWatches {
     private void end(Watcher watcher) {
         loop.states().close(watcher);
         subscriber.releaseWatch(watcher.filter().range());
+        guard.release(watcher.filter().range());
         loop.counters().releaseWatchSlot();
     }
 

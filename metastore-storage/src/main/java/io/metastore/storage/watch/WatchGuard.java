@@ -18,6 +18,9 @@ public interface WatchGuard {
     @Nullable
     String refusal(KeyRange range);
 
+    /** Called once for each range that {@link #refusal} has allowed, when its watch has ended or could not start. */
+    default void release(KeyRange range) {}
+
     /**
      * False from a change of the stream's permissions until {@link #takeChanges}. It turns false before any later revision can
      * be read, and the stream accepts no events meanwhile.
@@ -27,7 +30,7 @@ public interface WatchGuard {
     }
 
     /**
-     * Makes {@link #needsLogin} and {@link #lost} reflect the changes since the last call. If it returns true, the caller must
+     * Makes {@link #loginReason} and {@link #lost} reflect the changes since the last call. If it returns true, the caller must
      * act on them in the same task.
      */
     default boolean takeChanges() {
@@ -35,10 +38,10 @@ public interface WatchGuard {
     }
 
     /**
-     * Whether the stream was opened without credentials and now needs them.
+     * Why the stream needs new credentials, as after auth was enabled or its user's password has changed; null if it does not.
      */
-    default boolean needsLogin() {
-        return false;
+    default @Nullable String loginReason() {
+        return null;
     }
 
     /**

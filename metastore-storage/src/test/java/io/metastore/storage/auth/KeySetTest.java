@@ -49,15 +49,17 @@ class KeySetTest {
         "a-c, b-b, true",
     })
     void containsOnlyFullyCoveredRanges(String set, String range, boolean held) {
-        assertThat(setOf(set).contains(range(range))).isEqualTo(held);
+        assertThat(KeySet.cover(List.of(setOf(set)), range(range))).isEqualTo(held);
     }
 
     @Test
     void singleKeyEqualsTheRangeUpToItsSuccessor() {
         Key key = Key.of("k");
 
-        assertThat(setOf("k").contains(new KeyRange(key, key.successor()))).isTrue();
-        assertThat(setOf("k").contains(new KeyRange(key, key.successor().successor())))
+        assertThat(KeySet.cover(List.of(setOf("k")), new KeyRange(key, key.successor())))
+                .isTrue();
+        assertThat(KeySet.cover(
+                        List.of(setOf("k")), new KeyRange(key, key.successor().successor())))
                 .isFalse();
     }
 
@@ -69,7 +71,13 @@ class KeySetTest {
                 && keysOf(requested).stream().allMatch(key -> ranges.stream().anyMatch(range -> range.contains(key)))
                 && (requested.end() != null || ranges.stream().anyMatch(range -> range.end() == null));
         if (!requested.isEmpty()) {
-            assertThat(set.contains(requested)).isEqualTo(expected);
+            assertThat(KeySet.cover(List.of(set), requested)).isEqualTo(expected);
+            List<KeySet> roles =
+                    ranges.stream().map(range -> new KeySet(List.of(range))).toList();
+            assertThat(KeySet.cover(roles, requested))
+                    .as("with a role for each interval")
+                    .isEqualTo(expected);
+            assertThat(KeySet.union(roles)).isEqualTo(KeySet.union(List.of(set)));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.console;
 
+import com.google.common.base.Suppliers;
 import io.metastore.api.EtcdError;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.storage.auth.AuthState;
@@ -7,10 +8,11 @@ import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** An authenticated console user, with the permissions that held when the query began. */
-record Viewer(AuthState auth, Caller caller) {
+record Viewer(AuthState auth, Caller caller, Supplier<List<KeyRange>> ranges) {
     /** Fails like a Range request if the token is missing, invalid or older than the auth revision. */
     static Viewer authenticate(Access access, @Nullable String authorization) {
         AuthState auth = access.state();
@@ -19,7 +21,7 @@ record Viewer(AuthState auth, Caller caller) {
         if (refusal != EtcdError.PERMISSION_DENIED) {
             Access.require(refusal);
         }
-        return new Viewer(auth, caller);
+        return new Viewer(auth, caller, Suppliers.memoize(() -> auth.readableRanges(caller.user())));
     }
 
     /** True for the root role, and for everybody while auth is disabled. */
@@ -34,6 +36,6 @@ record Viewer(AuthState auth, Caller caller) {
     }
 
     List<KeyRange> readableRanges() {
-        return auth.readableRanges(caller.user());
+        return ranges.get();
     }
 }

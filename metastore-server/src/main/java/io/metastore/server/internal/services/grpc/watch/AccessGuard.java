@@ -1,5 +1,7 @@
 package io.metastore.server.internal.services.grpc.watch;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.WatchCancelReason;
@@ -11,15 +13,19 @@ import io.metastore.storage.auth.Caller;
 import io.metastore.storage.auth.internal.AuthFeed;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.watch.WatchGuard;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Authorizes the watches of one stream. The credentials are checked when a watch is created. The watch
- * then lasts until the first log entry after which its user may not read the range, even if the token expires.
+ * then lasts until the first log entry after which its user may not read the range, even if the token expires. A new password
+ * ends a stream that has a token.
  *
- * <p>The apply thread reports each change, and the stream's lane may take many at once. The guard keeps the keys that were
- * readable after all of them, so a later grant cannot hide a revocation.
+ * <p>The apply thread checks the watched ranges at each change, so a later grant cannot hide a revocation from the stream's lane.
+ * The guard keeps no permissions, because a copy for each stream would outgrow the heap.
  */
 final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     private static final Map<EtcdError, WatchCancelReason> REASONS = Map.of(
@@ -34,11 +40,11 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     // Guarded by this. The user is null until it is identified while auth is on, and after its deletion.
     private @Nullable String user;
     private boolean needsLogin;
-    // Written under this; null if the lane has taken all changes.
-    private volatile @Nullable ReadableKeys pending;
+    private final Multiset<KeyRange> watched = HashMultiset.create(1);
+    private final Set<KeyRange> denied = new HashSet<>();
 
-    // Confined to the lane.
-    private ReadableKeys taken = ReadableKeys.ALL;
+    // Written under this; false if the lane has taken all changes.
+    private volatile boolean pending;
 
     private AccessGuard(Access access, Credentials credentials) {
         this.access = access;
@@ -55,7 +61,7 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     /** A guard that checks a watch only when it is created, as etcd does. */
     static WatchGuard atCreation(Access access, Credentials credentials) {
         AccessGuard unsubscribed = new AccessGuard(access, credentials);
-        return range -> unsubscribed.refusal(range);
+        return unsubscribed::check;
     }
 
     /** Whether {@link #refusal} can return this reason. */
@@ -73,6 +79,21 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
 
     @Override
     public synchronized @Nullable String refusal(KeyRange range) {
+        String refusal = check(range);
+        if (refusal == null) {
+            watched.add(range);
+        }
+        return refusal;
+    }
+
+    @Override
+    public synchronized void release(KeyRange range) {
+        if (watched.remove(range, 1) == 1) {
+            denied.remove(range);
+        }
+    }
+
+    private synchronized @Nullable String check(KeyRange range) {
         AuthState auth = feed.latest();
         if (!auth.enabled()) {
             return null;
@@ -96,39 +117,40 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     @Override
     public boolean isCurrent() {
         // In this order, because the feed reports a change before it stops being behind.
-        return !feed.isBehind() && pending == null;
+        return !feed.isBehind() && !pending;
     }
 
     @Override
     public synchronized boolean takeChanges() {
-        ReadableKeys readable = pending;
-        if (readable == null) {
-            return false;
-        }
-        taken = readable;
-        pending = null;
-        return true;
+        boolean changed = pending;
+        pending = false;
+        return changed;
     }
 
     @Override
-    public synchronized boolean needsLogin() {
-        return needsLogin;
+    public synchronized @Nullable String loginReason() {
+        EtcdError reason = credentials.token() == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_AUTH_TOKEN;
+        return needsLogin ? reason.text() : null;
     }
 
     @Override
-    public @Nullable String lost(KeyRange range) {
-        return taken.contains(range) ? null : WatchCancelReason.PERMISSION_DENIED.text();
+    public synchronized @Nullable String lost(KeyRange range) {
+        return denied.contains(range) ? WatchCancelReason.PERMISSION_DENIED.text() : null;
     }
 
     // ---- apply thread
 
     @Override
     public synchronized void changed(AuthState before, AuthState after, boolean skipped) {
+        if (user != null && credentials.token() != null && hasNewPassword(user, before, after)) {
+            user = null; // while auth is off, the stream runs on until auth is enabled
+            if (after.enabled()) {
+                requireLogin();
+            }
+        }
         if (user != null && !isSameUser(user, before, after, skipped)) {
             user = null;
-            if (after.enabled()) {
-                restrictTo(ReadableKeys.NONE);
-            }
+            deny(range -> after.enabled());
         }
         if (!after.enabled()) {
             return;
@@ -136,18 +158,33 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
         if (user == null && !before.enabled()) {
             user = identify(after);
             if (user == null) {
-                needsLogin = true;
-                restrictTo(ReadableKeys.NONE);
+                requireLogin();
             }
         }
-        if (user != null && !(before.enabled() && hasSameRoles(user, before, after))) {
-            restrictTo(new ReadableKeys(after.readableRanges(user)));
+        String name = user;
+        if (name != null && !(before.enabled() && hasSameRoles(name, before, after))) {
+            deny(range -> !after.mayRead(name, range));
         }
     }
 
-    private synchronized void restrictTo(ReadableKeys readable) {
-        ReadableKeys earlier = pending;
-        pending = earlier == null ? readable : earlier.intersect(readable);
+    private synchronized void requireLogin() {
+        needsLogin = true;
+        pending = true;
+    }
+
+    private synchronized void deny(Predicate<KeyRange> isLost) {
+        for (KeyRange range : watched.elementSet()) {
+            if (isLost.test(range)) {
+                denied.add(range);
+                pending = true;
+            }
+        }
+    }
+
+    private static boolean hasNewPassword(String name, AuthState before, AuthState after) {
+        User old = before.users().get(name);
+        User current = after.users().get(name);
+        return old != null && current != null && !old.getPassword().equals(current.getPassword());
     }
 
     /** Null if the stream has no valid credentials. */
@@ -162,11 +199,13 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
 
     /** Across skipped changes, only the salted password hash tells a user from a later one of the same name. */
     private static boolean isSameUser(String name, AuthState before, AuthState after, boolean skipped) {
-        User old = before.users().get(name);
-        User current = after.users().get(name);
-        return old != null && current != null && (!skipped || old.getPassword().equals(current.getPassword()));
+        return before.users().containsKey(name)
+                && after.users().containsKey(name)
+                && !(skipped && hasNewPassword(name, before, after));
     }
 
+    @SuppressWarnings(
+            "ReferenceEquality") // an unchanged role is the same object, and equals would read all its permissions
     private static boolean hasSameRoles(String name, AuthState before, AuthState after) {
         User old = before.users().get(name);
         User current = after.users().get(name);
@@ -174,6 +213,7 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
                 && current != null
                 && old.getRolesList().equals(current.getRolesList())
                 && old.getRolesList().stream()
-                        .allMatch(role -> before.role(role).equals(after.role(role)));
+                        .allMatch(role ->
+                                before.roles().get(role) == after.roles().get(role));
     }
 }

@@ -50,11 +50,6 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
      * The maximum jitter added to the interval between periodic progress notifications.
      */
     private static final int PROGRESS_JITTER_PERCENT = 10;
-    /**
-     * Makes clients reopen the stream and log in if they have a password. Other clients are then
-     * rejected.
-     */
-    private static final Status LOG_IN = Status.UNAVAILABLE.withDescription(EtcdError.USER_EMPTY.text());
 
     private final WatchService.Parts parts;
     private final WatchMemory watchMemory;
@@ -263,8 +258,10 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         if (!guard.takeChanges()) {
             return;
         }
-        if (guard.needsLogin()) {
-            finish(LOG_IN);
+        String loginReason = guard.loginReason();
+        if (loginReason != null) {
+            // Makes clients reopen the stream and log in if they have a password. Other clients are then rejected.
+            finish(Status.UNAVAILABLE.withDescription(loginReason));
         } else {
             target.recheck();
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Channel;
 import io.grpc.Status;
+import io.metastore.api.EtcdError;
 import io.metastore.api.WatchCancelReason;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.Permission;
@@ -15,6 +16,7 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
 import io.metastore.server.process.Eventually;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -24,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests watch permissions, which are checked at creation and whenever users or roles change. */
 @Timeout(60)
@@ -112,22 +116,56 @@ class AuthWatchTest {
         alice.cancel();
     }
 
-    /** Clients watch for months; their tokens last for minutes. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void newPasswordEndsOnlyThatUsersStreamsAndTheClientResumes(boolean jwt, @TempDir Path directory) throws Exception {
+        member.close();
+        Path secret = Files.writeString(directory.resolve("secret"), "shared");
+        String tokens = jwt ? "jwt,sign-method=HS256,priv-key=" + secret : "simple";
+        member = EmbeddedMember.start(
+                directory.resolve("data"),
+                StorageEngine.MEMORY,
+                Map.of(Flag.BCRYPT_COST, "4", Flag.AUTH_TOKEN, tokens));
+        users = new AuthFixture(member.channel()).setUp().enable();
+        WatchCall alice = WatchCall.open(users.alice());
+        WatchCall root = WatchCall.open(users.root());
+        create(alice, "a", "b");
+        create(root, "a", "b");
+
+        users.changePassword("alice", "other");
+        long revision = AuthFixture.put(users.as(users.token("root", AuthFixture.ROOT_PASSWORD)), "a1");
+
+        assertThat(alice.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(alice.end().getDescription()).isEqualTo(EtcdError.INVALID_AUTH_TOKEN.text());
+        assertThat(alice.unread()).isZero();
+        assertThat(root.next().getEventsCount()).isEqualTo(1);
+        WatchCall resumed = WatchCall.open(users.as(users.token("alice", "other")));
+        resumed.create(
+                WatchCreateRequest.newBuilder().setKey(copyFromUtf8("a1")).setStartRevision(revision));
+        assertThat(resumed.next().getCreated()).isTrue();
+        assertThat(resumed.next().getEventsCount()).isEqualTo(1);
+        root.cancel();
+        resumed.cancel();
+    }
+
     @Test
-    void watchOutlivesItsToken() throws Exception {
+    void rangeThatWasDeniedCanBeWatchedAgainAfterANewGrant() throws Exception {
         users.enable();
         WatchCall alice = WatchCall.open(users.alice());
-        create(alice, "a", "b");
-        var changed = users.auth()
-                .userChangePassword(io.metastore.api.rpc.AuthUserChangePasswordRequest.newBuilder()
-                        .setName("alice")
-                        .setPassword("other")
-                        .build());
+        long first = create(alice, "r", "s").getWatchId();
+        long other = create(alice, "a", "b").getWatchId();
+        users.revoke("r", "r", "s");
+        expectWithdrawn(alice.next(), first, WatchCancelReason.PERMISSION_DENIED);
+        users.grant("r", Permission.Type.READ, "r", "s");
+        long second = create(alice, "r", "s").getWatchId();
 
-        assertThat(changed.hasHeader()).isTrue();
-        AuthFixture.put(users.root(), "a1");
-        assertThat(alice.next().getEventsCount()).isEqualTo(1);
-        expectRefused(create(alice, "a", "b"), WatchCancelReason.INVALID_AUTH_TOKEN);
+        users.revoke("r", "a", "b");
+        AuthFixture.put(users.root(), "r1");
+
+        expectWithdrawn(alice.next(), other, WatchCancelReason.PERMISSION_DENIED);
+        WatchResponse event = alice.next();
+        assertThat(event.getWatchId()).isEqualTo(second);
+        assertThat(event.getEventsCount()).isEqualTo(1);
         alice.cancel();
     }
 

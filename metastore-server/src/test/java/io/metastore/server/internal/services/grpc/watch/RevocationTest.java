@@ -23,6 +23,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.storage.auth.AuthChange;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -110,6 +111,38 @@ class RevocationTest {
         member.commit();
 
         expectOnlyCancellation(alice);
+    }
+
+    @Test
+    void changeOfALargeRoleCopiesNoPermissionsForEachStream() throws Exception {
+        int permissions = 1_000;
+        int streams = 200;
+        for (int i = 0; i < permissions; i++) {
+            member.apply(grant("key" + i, Permission.Type.READ));
+        }
+        member.commit();
+        var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long[] allocated = new long[2];
+        for (int round = 0; round < 2; round++) {
+            // The first round has one stream, and shows what the change costs by itself.
+            for (int i = 0; i < (round == 0 ? 1 : streams); i++) {
+                WatchCall alice = watching(JAVA, key("a"));
+                if (round > 0) {
+                    alice.cancelWatch(0); // the member has room for three watches
+                }
+                member.settle();
+            }
+            long before = threads.getCurrentThreadAllocatedBytes();
+            member.apply(grant("new" + round, Permission.Type.READ));
+            member.apply(grant("newer" + round, Permission.Type.READ));
+            allocated[round] = threads.getCurrentThreadAllocatedBytes() - before;
+            member.commit();
+            member.settle();
+        }
+
+        assertThat((allocated[1] - allocated[0]) / streams)
+                .as("bytes for each stream")
+                .isLessThan(8L * permissions);
     }
 
     @Test
@@ -231,23 +264,29 @@ class RevocationTest {
             admitAlice(leader, "another hash");
         }));
 
-        expectOnlyCancellation(alice);
+        expectOnlyLogin(alice);
     }
 
     @Test
-    void watchOutlivesAPasswordChangeAndALaterSnapshot(@TempDir Path directory) throws Exception {
+    void newPasswordEndsTheStreamBeforeAnyLaterEvent() throws Exception {
         WatchCall alice = watching(JAVA, key("a"));
-        AuthChange change = new AuthChange.ChangePassword(AuthUserChangePasswordRequest.newBuilder()
-                .setName("alice")
-                .setHashedPassword(base64("new"))
-                .build());
-        member.apply(change);
+        member.put("other", "queues the event loop's task");
         member.commit();
 
-        member.state.loadFrom(snapshotAfter(directory, leader -> leader.apply(change)));
-        member.settle();
+        member.apply(new AuthChange.ChangePassword(AuthUserChangePasswordRequest.newBuilder()
+                .setName("alice")
+                .setHashedPassword(base64("new"))
+                .build()));
+        member.put("a", "secret");
+        member.commit();
 
-        assertThat(values(alice)).containsExactly("secret");
+        expectOnlyLogin(alice);
+    }
+
+    private void expectOnlyLogin(WatchCall call) throws Exception {
+        member.settle();
+        assertThat(call.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(call.unread()).isZero();
     }
 
     @Test

@@ -161,7 +161,7 @@ final class AuthGenerator {
         if (none || random.nextBoolean()) {
             request.setOptions(UserAddOptions.newBuilder().setNoPassword(none));
         }
-        if (random.nextInt(8) == 0) {
+        if (random.nextInt(8) == 0 && !password.isEmpty()) {
             request.setHashedPassword("never looked at");
         }
         if (users.call(caller, AuthGrpc.getUserAddMethod(), request.build()).isOk()) {

@@ -22,6 +22,9 @@ final class AuthRun {
     /** A malformed token. A well-formed one could make the server wait for the log index in it. */
     static final String GARBAGE = "garbage";
 
+    /** Marks a call by another user than root for the comparison. The token replaces it before the call is sent. */
+    static final String TENANT = "tenant";
+
     private static final Set<String> REFUSED_TOKENS =
             Set.of("etcdserver: invalid auth token", "etcdserver: revision of auth store is old");
 
@@ -45,7 +48,8 @@ final class AuthRun {
     RpcResult call(String user, Rpc rpc) {
         Tokens known = tokens.get(user);
         run.remember("as '" + user + "':");
-        RpcResult result = known == null ? run.call(rpc) : run.call(rpc, with(known.first()), with(known.second()));
+        Rpc marked = enabled && !user.equals("root") ? rpc.withMetadata(TENANT, user) : rpc;
+        RpcResult result = known == null ? run.call(rpc) : run.call(marked, with(known.first()), with(known.second()));
         if (result.isOk() && rpc.request() instanceof AuthEnableRequest) {
             enabled = true;
         } else if (result.isOk() && rpc.request() instanceof AuthDisableRequest) {
@@ -97,7 +101,8 @@ final class AuthRun {
     }
 
     void remember(String user, String password) {
-        passwords.put(user, password);
+        // Only etcd accepts the empty password: KnownDifference.EMPTY_PASSWORD.
+        passwords.put(user, password.isEmpty() ? "none" : password);
     }
 
     /** Creates the root user and enables auth. */

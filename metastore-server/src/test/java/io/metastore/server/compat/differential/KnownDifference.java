@@ -95,6 +95,29 @@ enum KnownDifference {
                     : pair;
         }
     },
+    LEASES_WITHOUT_KEYS(
+            "etcd shows every user the leases without keys, which any user can then revoke. MetaStore shows them only"
+                    + " to the root role, so another user's list may be a part of etcd's.") {
+        @Override
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
+            return rpc.metadata().containsKey(AuthRun.TENANT)
+                            && pair.first() instanceof LeaseLeasesResponse a
+                            && pair.second() instanceof LeaseLeasesResponse b
+                            && a.getLeasesList().containsAll(b.getLeasesList())
+                    ? new Pair(
+                            a.toBuilder().clearLeases().build(),
+                            b.toBuilder().clearLeases().build())
+                    : pair;
+        }
+    },
+    EMPTY_PASSWORD(
+            "etcd ignores the hash of a new user, and lets the empty password log in. MetaStore stores the hash, and refuses"
+                    + " that password. The generator avoids both requests.") {
+        @Override
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
+            return pair;
+        }
+    },
     LEASE_OF_KEYS_ONLY("etcd 3.7 omits the lease from a keys-only range, unless it sorts by value. That is a regression"
             + " (https://github.com/etcd-io/etcd/issues/22209), and MetaStore reports the lease as 3.6 does.") {
         @Override

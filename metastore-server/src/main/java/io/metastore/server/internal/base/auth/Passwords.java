@@ -17,6 +17,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Hashes and verifies passwords with bcrypt, as etcd does. bcrypt is deliberately slow, so it runs
@@ -102,8 +103,16 @@ public final class Passwords {
             boolean verified = BCrypt.verifyer(VERSION, LongPasswordStrategies.truncate(VERSION))
                     .verify(bytes, (hash.isEmpty() ? dummyHash : hash).toByteArray())
                     .verified;
-            return verified && !hash.isEmpty();
+            return verified && !hash.isEmpty() && !isBlank(bytes);
         });
+    }
+
+    /**
+     * etcd stores the hash of the empty password for a user that was added with only a hash, so that password opens nothing.
+     * bcrypt cannot tell it from zero bytes.
+     */
+    private static boolean isBlank(byte[] password) {
+        return IntStream.range(0, Math.min(password.length, MAX_BYTES)).allMatch(at -> password[at] == 0);
     }
 
     private <T> CompletableFuture<T> onHashingThread(Object client, Supplier<T> work) {

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class Access {
     private final AuthStore store;
     private final Tokens tokens;
+    private final PasswordRevisions passwords;
     private final Function<Attributes, @Nullable String> certifiedName;
     private final Supplier<CompletableFuture<Void>> drainLog;
 
@@ -42,6 +43,7 @@ public final class Access {
         this.drainLog = drainLog;
         this.store = store;
         this.tokens = tokens;
+        this.passwords = PasswordRevisions.following(store.feed());
         this.certifiedName = certifiedName;
     }
 
@@ -65,13 +67,14 @@ public final class Access {
     /**
      * The user whom the credentials identify. A token takes precedence over a certificate; without
      * either the caller is anonymous.
-     * @throws io.metastore.api.EtcdException INVALID_AUTH_TOKEN
+     * @throws io.metastore.api.EtcdException INVALID_AUTH_TOKEN, or AUTH_OLD_REVISION for a JWT of an earlier password
      */
     public Caller callerOf(Credentials credentials, AuthState auth) {
         String token = credentials.token();
         if (token != null) {
             Caller caller = tokens.callerOf(token, auth);
             if (caller != null) {
+                require(passwords.isVoid(caller, auth) ? EtcdError.AUTH_OLD_REVISION : null);
                 return caller;
             }
             Session session = credentials.session();
@@ -179,6 +182,20 @@ public final class Access {
         if (auth.enabled()) {
             require(auth.refusalToAnonymous(callerOf(credentials, auth)));
         }
+    }
+
+    /** Leases belong to no one, so the only permission for a lease without keys is to be a user. */
+    public void requireExistingUser(Credentials credentials) {
+        AuthState auth = store.state();
+        if (auth.enabled()) {
+            requireExistingUser(callerOf(credentials, auth), auth);
+        }
+    }
+
+    /** A certificate can name a user that was never added, or has been deleted. */
+    public static void requireExistingUser(Caller caller, AuthState auth) {
+        require(auth.refusalToAnonymous(caller));
+        require(auth.users().containsKey(caller.user()) ? null : EtcdError.PERMISSION_DENIED);
     }
 
     public static void require(@Nullable EtcdError refusal) {

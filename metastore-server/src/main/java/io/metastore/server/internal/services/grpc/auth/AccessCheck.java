@@ -48,6 +48,7 @@ public final class AccessCheck implements ServerInterceptor {
         switch (rule) {
             case ADMIN -> access.requireAdmin(credentials);
             case USER, ALARM -> access.requireUser(credentials);
+            case EXISTING_USER -> access.requireExistingUser(credentials);
             case NO_BAD_TOKEN -> {
                 var unused = access.callerOf(credentials);
             }

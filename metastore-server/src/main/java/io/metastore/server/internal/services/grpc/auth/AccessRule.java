@@ -26,8 +26,10 @@ public enum AccessRule {
     OPEN,
     /** Anybody, but a token, if there is one, must be valid. */
     NO_BAD_TOKEN,
-    /** Any authenticated user. */
+    /** Any authenticated caller, even a certificate that names no user, as a monitor's may. */
     USER,
+    /** Any user that exists. */
+    EXISTING_USER,
     /**
      * Any authenticated user. The service checks this, because in etcd other errors take
      * precedence.
@@ -63,10 +65,8 @@ public enum AccessRule {
                 LeaseGrpc.getLeaseKeepAliveMethod(),
                 LeaseGrpc.getLeaseLeasesMethod());
         // Revoking a lease and listing its keys also take permission on those keys, which the service checks.
-        USER.is(
-                LeaseGrpc.getLeaseRevokeMethod(),
-                LeaseGrpc.getLeaseTimeToLiveMethod(),
-                MaintenanceGrpc.getStatusMethod());
+        EXISTING_USER.is(LeaseGrpc.getLeaseRevokeMethod(), LeaseGrpc.getLeaseTimeToLiveMethod());
+        USER.is(MaintenanceGrpc.getStatusMethod());
         USER_OF_VALID.is(LeaseGrpc.getLeaseGrantMethod(), ClusterGrpc.getMemberListMethod());
         USER.is(StandbyGrpc.getStatusMethod());
         ADMIN.is(StandbyGrpc.getPromoteMethod());

@@ -118,10 +118,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 .build());
     }
 
-    /**
-     * Always hashes the password here and ignores a client-supplied hash. An empty password is
-     * hashed too, unless the user is created without a password.
-     */
+    /** If the request has a hash and no password, the hash is stored as sent. */
     @Override
     public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> client) {
         Credentials caller = Credentials.current();
@@ -132,7 +129,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                         hasPassword ? request.getPassword() : "",
                         caller,
                         () -> hasPassword
-                                ? parts.passwords().hash(request.getPassword())
+                                ? hashOf(request.getPassword(), request.getHashedPassword())
                                 : CompletableFuture.completedFuture(""))
                 .thenCompose(hash -> submit(
                         requester,
@@ -152,12 +149,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         Credentials caller = Credentials.current();
         Requester requester = Requester.current();
         AuthUserChangePasswordRequest.Builder hashed = request.toBuilder().clearPassword();
-        withPassword(
-                        request.getPassword(),
-                        caller,
-                        () -> request.getPassword().isEmpty()
-                                ? CompletableFuture.completedFuture(inOneLine(request.getHashedPassword()))
-                                : parts.passwords().hash(request.getPassword()))
+        withPassword(request.getPassword(), caller, () -> hashOf(request.getPassword(), request.getHashedPassword()))
                 .thenCompose(hash -> submit(
                         requester,
                         caller,
@@ -169,11 +161,11 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    /**
-     * Tools insert line breaks into base64, and Go's decoder skips them.
-     */
-    private static String inOneLine(String base64) {
-        return base64.replace("\n", "").replace("\r", "");
+    /** An empty hash matches no password. Tools insert line breaks into base64, and Go's decoder skips them. */
+    private CompletableFuture<String> hashOf(String password, String givenHash) {
+        return password.isEmpty()
+                ? CompletableFuture.completedFuture(givenHash.replace("\n", "").replace("\r", ""))
+                : parts.passwords().hash(password);
     }
 
     /**

@@ -31,11 +31,13 @@ import io.metastore.storage.internal.Refusal;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandAccess;
 import io.metastore.storage.state.Outcome;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -180,7 +182,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private CompletableFuture<Outcome> submit(Requester requester, Credentials caller, Command command) {
         try {
             parts.spaceCheck.accept(command);
-            parts.access.requireUser(caller);
+            parts.access.requireExistingUser(caller);
             if (command instanceof Command.LeaseGrant) {
                 requireLeaseCapacity();
             }
@@ -250,7 +252,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         }
         try {
             Caller caller = parts.access.callerOf(credentials, auth);
-            Access.require(auth.refusalToAnonymous(caller));
+            Access.requireExistingUser(caller, auth);
             if (auth.refusalToAdminister(caller) == null) {
                 return CompletableFuture.completedFuture(auth);
             }
@@ -326,28 +328,41 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Context call = Context.current();
         // There may be a million, which take a second to sort.
         readOn(parts.readers, parts.idsByRemaining)
-                .thenCompose(ids -> parts.access
-                        .acrossChanges(
-                                call, () -> checked(parts.readers, caller, permit -> listPermissionError(permit, ids)))
-                        .thenApply(auth -> leases(ids)))
+                .thenCompose(ids -> parts.access.acrossChanges(call, () -> {
+                    BitSet hidden = new BitSet();
+                    return checked(parts.readers, caller, permit -> refusalToList(permit, ids, hidden))
+                            .thenApply(auth -> leases(ids, hidden));
+                }))
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    /** Listing leases takes permission on the keys of every one of them. */
-    private static @Nullable EtcdError listPermissionError(CommandAccess permit, List<Long> ids) {
-        for (long id : ids) {
-            EtcdError refusal = permit.refusalToSeeLease(id);
-            if (refusal != null) {
-                return refusal;
+    /**
+     * Without the root role, listing leases takes permission on the keys of every one of them. Leases without keys are hidden,
+     * because any user who knows the ID of such a lease can revoke it.
+     *
+     * @param hidden receives their positions in the list
+     */
+    private @Nullable EtcdError refusalToList(CommandAccess permit, List<Long> ids, BitSet hidden) {
+        for (int i = 0; i < ids.size(); i++) {
+            boolean hasKeys = false;
+            for (Key key : parts.lessor.scanKeys(ids.get(i))) {
+                hasKeys = true;
+                EtcdError refusal = permit.refusalToRead(KeyRange.ofKey(key));
+                if (refusal != null) {
+                    return refusal;
+                }
             }
+            hidden.set(i, !hasKeys);
         }
         return null;
     }
 
-    private LeaseLeasesResponse leases(List<Long> ids) {
+    private LeaseLeasesResponse leases(List<Long> ids, BitSet hidden) {
         LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(header());
-        for (long id : ids) {
-            response.addLeases(LeaseStatus.newBuilder().setID(id));
+        for (int i = 0; i < ids.size(); i++) {
+            if (!hidden.get(i)) {
+                response.addLeases(LeaseStatus.newBuilder().setID(ids.get(i)));
+            }
         }
         return response.build();
     }

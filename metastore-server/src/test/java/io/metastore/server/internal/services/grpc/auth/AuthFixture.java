@@ -14,6 +14,7 @@ import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleGrantPermissionRequest;
 import io.metastore.api.rpc.AuthRoleRevokePermissionRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
+import io.metastore.api.rpc.AuthUserChangePasswordRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.KVGrpc;
@@ -91,6 +92,13 @@ public final class AuthFixture {
 
     public void addUser(String name, String password) {
         var unused = auth().userAdd(AuthUserAddRequest.newBuilder()
+                .setName(name)
+                .setPassword(password)
+                .build());
+    }
+
+    public void changePassword(String name, String password) {
+        var unused = auth().userChangePassword(AuthUserChangePasswordRequest.newBuilder()
                 .setName(name)
                 .setPassword(password)
                 .build());

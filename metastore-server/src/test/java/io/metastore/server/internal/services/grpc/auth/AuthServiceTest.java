@@ -190,15 +190,6 @@ class AuthServiceTest {
     }
 
     @Test
-    void emptyPasswordIsValid() {
-        users.addUser("empty", "");
-        users.setUp().enable();
-
-        assertThat(failure(() -> users.token("empty", ""))).isEqualTo("OK");
-        assertThat(failure(() -> users.token("empty", "x"))).isEqualTo(errorText(EtcdError.AUTH_FAILED));
-    }
-
-    @Test
     void passwordOfMoreThan72BytesIsRefused() {
         assertThat(failure(() -> users.addUser("u", "x".repeat(73)))).isEqualTo(errorText(EtcdError.PASSWORD_TOO_LONG));
         assertThat(failure(() -> users.addUser("u", "x".repeat(72)))).isEqualTo("OK");

@@ -114,10 +114,13 @@ public final class S3Storage implements BackupStorage {
             return;
         }
         // A single 400 may have another cause, such as a proxy that received a broken request.
-        if (!createIfAbsent(target, request) && !createIfAbsent(target, request)) {
-            createOrReplace(target, request);
-            rejectsCondition = true;
+        for (int attempt = 0; attempt < 2; attempt++) {
+            if (createIfAbsent(target, request)) {
+                return;
+            }
         }
+        createOrReplace(target, request);
+        rejectsCondition = true;
     }
 
     /** Returns false if the store may have rejected the condition itself. */

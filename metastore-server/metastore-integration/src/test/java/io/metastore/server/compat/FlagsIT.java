@@ -29,12 +29,13 @@ class FlagsIT {
     private static final Pattern HELP = Pattern.compile("^  --([a-z0-9-]+)(?: '?([^'\\n]*)'?)?$", Pattern.MULTILINE);
     /** Flags that etcd's help lists but etcd rejects. */
     private static final List<String> ONLY_IN_HELP = List.of("discovery", "discovery-proxy");
-    /** Defaults that etcd's help words differently or omits, and the last two, which differ on purpose. */
+    /** Defaults that etcd's help words differently or omits, and the last three, which differ on purpose. */
     private static final Map<Flag, String> OTHER_DEFAULTS = Map.of(
             Flag.MAX_CONCURRENT_STREAMS, "math.MaxUint32",
             Flag.DATA_DIR, "${name}.etcd",
             Flag.INITIAL_CLUSTER, "default=http://localhost:2380",
             Flag.ENABLE_GRPC_GATEWAY, "",
+            Flag.CORS, "*",
             Flag.SNAPSHOT_COUNT, "10000",
             Flag.GRPC_KEEPALIVE_INTERVAL, "2h");
     /** Flags whose defaults appear only in etcd's code (server/embed/config.go, NewConfig), not in its help. */

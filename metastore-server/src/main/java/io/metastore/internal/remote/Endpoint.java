@@ -32,18 +32,27 @@ public record Endpoint(String host, int port, boolean tls) {
         return new Endpoint(url.group(2), port, requiresTls || "https".equalsIgnoreCase(url.group(1)));
     }
 
-    /** Parses comma-separated endpoints as {@link #parse} does. It skips empty items, but requires at least one endpoint. */
+    /**
+     * Parses comma-separated endpoints as {@link #parse} does. It skips empty items, but requires at least one endpoint.
+     * Beside an https endpoint, one without a scheme uses TLS too.
+     */
     public static List<Endpoint> parseList(String list, boolean requiresTls) {
         rejectCredentials(list); // before splitting, because a password may contain a comma
+        boolean hasHttps = Stream.of(list.split(",")).anyMatch(Endpoint::isHttps);
         List<Endpoint> endpoints = Stream.of(list.split(","))
                 .filter(text -> !text.isBlank())
-                .map(text -> parse(text, requiresTls))
+                .map(text -> parse(text, requiresTls || (hasHttps && !text.contains("://"))))
                 .distinct()
                 .toList();
         if (endpoints.isEmpty()) {
             throw malformed(list);
         }
         return endpoints;
+    }
+
+    /** Whether the text names the scheme {@code https}. */
+    public static boolean isHttps(String text) {
+        return text.strip().regionMatches(true, 0, "https://", 0, "https://".length());
     }
 
     private static void rejectCredentials(String text) {

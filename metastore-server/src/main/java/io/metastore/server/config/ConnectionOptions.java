@@ -5,6 +5,7 @@ import static io.metastore.server.config.Subcommands.flag;
 import static io.metastore.server.config.Subcommands.text;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.Maps;
 import io.metastore.internal.remote.ClientTls;
 import io.metastore.internal.remote.CommandClient;
 import io.metastore.internal.remote.Endpoint;
@@ -13,12 +14,14 @@ import io.metastore.internal.tls.ClientFiles;
 import io.metastore.internal.tls.ServerUris;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import java.io.Console;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -42,7 +45,7 @@ public final class ConnectionOptions {
     private final List<String> serverUris;
 
     /**
-     * Reads the options that {@link #addTo} declared.
+     * Reads the options that {@link #addTo} declared. Asks on the terminal for a password that they lack.
      *
      * @throws CommandLine.ParameterException if the user has no password, the endpoint list is empty, or a server URI is invalid or cannot be verified
      */
@@ -61,8 +64,18 @@ public final class ConnectionOptions {
             user = login.substring(0, colon);
             password = login.substring(colon + 1);
         } else {
-            throw badArguments(flags, "a password is required: use --user name:password or --password");
+            user = login;
+            password = askForPassword(flags);
         }
+    }
+
+    private static String askForPassword(ParseResult flags) {
+        Console terminal = System.console();
+        char[] typed = terminal == null ? null : terminal.readPassword("Password: ");
+        if (typed == null) {
+            throw badArguments(flags, "a password is required: set ETCDCTL_PASSWORD, or run the command on a terminal");
+        }
+        return new String(typed);
     }
 
     /** The option has no variable, because a command that ignored the variable would accept another server. */
@@ -81,20 +94,37 @@ public final class ConnectionOptions {
     }
 
     /**
-     * The variables that apply to a command for one member: all if ETCDCTL_ENDPOINTS selects the cluster, and otherwise
-     * none. Earlier releases ignored them, so a script may run with variables that describe another server.
+     * The variables that apply to a command for one member. If {@code --endpoints} overrides a server that they name, their
+     * login belongs to that server and is left out.
      */
     public static Map<String, String> variablesForOneMember(
             ParseResult flags, Map<String, String> environment, PrintStream err) {
         rejectUnintendedDefault(flags, environment);
-        String endpoints = environment.getOrDefault(ENDPOINTS_VARIABLE, "");
-        if (flags.hasMatchedOption("--endpoints") || endpoints.isEmpty()) {
-            return Map.of();
+        if (flags.hasMatchedOption("--endpoints")) {
+            return withoutLoginOfAnotherServer(environment, err);
         }
-        if (!endpoints.contains("@")) { // never print a password
+        String endpoints = environment.getOrDefault(ENDPOINTS_VARIABLE, "");
+        if (!endpoints.isEmpty() && !endpoints.contains("@")) { // never print a password
             err.println("Using " + endpoints + " from " + ENDPOINTS_VARIABLE);
         }
         return environment;
+    }
+
+    private static Map<String, String> withoutLoginOfAnotherServer(Map<String, String> environment, PrintStream err) {
+        List<String> servers = setIn(environment, ENDPOINTS_VARIABLE, "ETCDCTL_ENDPOINT", "ETCDCTL_DISCOVERY_SRV");
+        List<String> login = setIn(environment, "ETCDCTL_USER", "ETCDCTL_PASSWORD");
+        if (servers.isEmpty() || login.isEmpty()) {
+            return environment;
+        }
+        err.println(
+                "Warning: ignored " + String.join(", ", login) + ", because --endpoints overrides " + servers.get(0));
+        return Maps.filterKeys(environment, name -> !login.contains(name));
+    }
+
+    private static List<String> setIn(Map<String, String> environment, String... names) {
+        return Stream.of(names)
+                .filter(name -> !environment.getOrDefault(name, "").isEmpty())
+                .toList();
     }
 
     /** Another cluster may listen on the default endpoint, so it applies only if the user has not tried to name one. */
@@ -123,8 +153,8 @@ public final class ConnectionOptions {
         return command.addOption(text("--endpoints", endpointsDescription, DEFAULT_ENDPOINT).toBuilder()
                         .names("--endpoint", "--endpoints")
                         .build())
-                .addOption(text("--user", "name:password, if auth is enabled."))
-                .addOption(text("--password", "Password, if --user gives only the name."))
+                .addOption(text("--user", "User name, or name:password, if auth is enabled."))
+                .addOption(text("--password", "Password, if --user gives only the name; default is to ask for it."))
                 .addOption(text("--cacert", "CA bundle that verifies the member's certificate."))
                 .addOption(text(
                         "--" + SERVER_URI, "URIs, such as SPIFFE IDs, that identify the member in place of its host."))
@@ -138,17 +168,28 @@ public final class ConnectionOptions {
         return split(isSet("endpoints") ? setting("endpoints") : DEFAULT_ENDPOINT);
     }
 
-    /** The endpoint with a lower-case scheme. If it has none, any TLS option selects https, as in etcdctl. */
+    /** The endpoint with a lower-case scheme. If it has none, any TLS option or https endpoint selects https. */
     public String urlOf(String endpoint) {
         int schemeEnd = endpoint.indexOf("://");
         if (schemeEnd >= 0) {
             return endpoint.substring(0, schemeEnd).toLowerCase(Locale.ROOT) + endpoint.substring(schemeEnd);
         }
-        return (hasTlsOptions() ? "https://" : "http://") + endpoint;
+        return (hasTlsOptions() || endpoints().stream().anyMatch(Endpoint::isHttps) ? "https://" : "http://")
+                + endpoint;
     }
 
     public boolean hasTlsOptions() {
-        return isSet("cacert") || isSet("cert") || hasFlag(SERVER_URI) || skipsVerification();
+        return isSet("cacert")
+                || isSet("cert")
+                || isSet("key")
+                || hasFlag(SERVER_URI)
+                || differsFrom(SKIP_VERIFY, false)
+                || differsFrom("insecure-transport", true);
+    }
+
+    /** A misspelled boolean differs too, so that it never selects plaintext. */
+    private boolean differsFrom(String name, boolean byDefault) {
+        return isSet(name) && FlagKind.asBool(setting(name)).orElse(!byDefault) != byDefault;
     }
 
     /** The user name, or an empty string for no login. */

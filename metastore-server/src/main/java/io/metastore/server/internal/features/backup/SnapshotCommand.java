@@ -12,7 +12,6 @@ import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.command.CommandRunner;
-import io.metastore.server.internal.features.command.OneMemberCall;
 import io.metastore.storage.backup.SnapshotStatus;
 import io.metastore.storage.bolt.BoltException;
 import io.metastore.storage.bolt.BoltFile;
@@ -64,7 +63,8 @@ public final class SnapshotCommand {
         if (files.get(0).contains("://")) {
             throw badArguments(options, "snapshot save writes a local file, not the URL " + files.get(0));
         }
-        OneMemberCall.run(options, environment, err, connection -> save(options, connection, files.get(0), out, err));
+        Map<String, String> variables = ConnectionOptions.variablesForOneMember(options, environment, err);
+        save(options, new ConnectionOptions(options, variables), files.get(0), out, err);
     }
 
     private static void save(

@@ -13,7 +13,6 @@ import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.internal.base.json.JsonText;
 import io.metastore.server.internal.features.command.CommandRunner;
-import io.metastore.server.internal.features.command.OneMemberCall;
 import io.metastore.server.internal.services.http.Reports;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -77,13 +76,13 @@ public final class StatsCommand {
     /** Runs the command with the {@code ETCDCTL_} variables of the given environment. */
     public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         return CommandRunner.run(spec(), arguments, out, err, command -> {
-            OneMemberCall.run(command, environment, err, connection -> {
-                try {
-                    out.print(fetch(command, connection, err));
-                } catch (IllegalArgumentException invalid) { // a URL or a TLS file
-                    throw Subcommands.badArguments(command, String.valueOf(invalid.getMessage()));
-                }
-            });
+            ConnectionOptions connection =
+                    new ConnectionOptions(command, ConnectionOptions.variablesForOneMember(command, environment, err));
+            try {
+                out.print(fetch(command, connection, err));
+            } catch (IllegalArgumentException invalid) { // a URL or a TLS file
+                throw Subcommands.badArguments(command, String.valueOf(invalid.getMessage()));
+            }
         });
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.internal.remote.Endpoint;
 import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -140,14 +142,14 @@ class CommandConnectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void variablesOfAnotherEndpointAreIgnoredAndNamed(Command command) {
-        assertThat(run(command, "--endpoint=https://" + endpoint))
-                .startsWith("1 Warning: ignored ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER, because");
+    void loginOfAnotherEndpointIsIgnoredButItsTlsApplies(Command command) {
+        assertThat(run(command, "--endpoint=" + endpoint)).startsWith("1 Warning: ignored ETCDCTL_USER, because");
+        assertThat(run(command, "--endpoint=" + endpoint, "--user=" + ROOT)).startsWith("0 ");
     }
 
     @ParameterizedTest
     @EnumSource
-    void variablesOfADiscoveredClusterAreIgnored(Command command) {
+    void loginOfADiscoveredClusterIsIgnored(Command command) {
         environment.remove("ETCDCTL_ENDPOINTS");
         environment.put("ETCDCTL_DISCOVERY_SRV", "example.invalid");
 
@@ -158,55 +160,65 @@ class CommandConnectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void passwordFromAFlagIsNotSentAfterARejectedCertificate(Command command) {
-        environment.remove("ETCDCTL_ENDPOINTS");
-        environment.remove("ETCDCTL_CACERT");
-        environment.put("ETCDCTL_INSECURE_SKIP_TLS_VERIFY", "1");
-
-        assertThat(run(command, "--endpoint=https://" + endpoint)).startsWith("0 ");
-        assertThat(run(command, "--endpoint=https://" + endpoint, "--user=" + ROOT))
-                .startsWith("1 ");
-    }
-
-    @ParameterizedTest
-    @EnumSource
     void variablesCompleteAnEndpointFlag(Command command) {
         environment.remove("ETCDCTL_ENDPOINTS");
-        assertThat(run(command, "--endpoint=https://" + endpoint)).startsWith("0 Using ETCDCTL_CACERT, ");
+        assertThat(run(command, "--endpoint=https://" + endpoint)).startsWith("0 ");
         assertThat(run(command, "--endpoint=" + endpoint)).startsWith("0 ");
 
         environment.put("ETCDCTL_PASSWORD", AuthFixture.ROOT_PASSWORD);
         assertThat(run(command, "--endpoint=" + endpoint, "--user=root")).startsWith("0 ");
         assertThat(run(command, "--endpoint=" + endpoint, "--user=alice"))
                 .startsWith("1 ")
-                .contains(
-                        "Without these variables: a password is required", "Error: etcdserver: authentication failed");
+                .contains("Error: etcdserver: authentication failed");
     }
 
     @ParameterizedTest
     @EnumSource
-    void commandThatSucceedsWithoutVariablesIgnoresThem(Command command, @TempDir Path data) throws Exception {
+    void tlsVariablesRuleOutPlaintextUnlessTheEndpointNamesIt(Command command, @TempDir Path data) throws Exception {
         environment.remove("ETCDCTL_ENDPOINTS");
         Map<Flag, String> plaintext =
                 Map.of(Flag.LISTEN_CLIENT_URLS, "http://127.0.0.1:0", Flag.ADVERTISE_CLIENT_URLS, "http://127.0.0.1:0");
         try (EmbeddedMember other = EmbeddedMember.start(data, StorageEngine.MEMORY, plaintext)) {
-            assertThat(run(
-                            command,
-                            "--endpoint=" + other.server().clientEndpoints().get(0)))
-                    .startsWith("0 ")
-                    .doesNotContain("ETCDCTL_");
+            String address = other.server().clientEndpoints().get(0);
+
+            assertThat(run(command, "--endpoint=" + address, "--user=" + ROOT)).startsWith("1 ");
+            assertThat(run(command, "--endpoint=http://" + address)).startsWith("0 ");
         }
     }
 
-    @Test
-    void firstAttemptIgnoresVariablesUnlessTheyNameAnEndpoint() {
-        ParseResult noFlags = new CommandLine(ConnectionOptions.addTo(CommandSpec.create(), "")).parseArgs();
-        ByteArrayOutputStream output = new ByteArrayOutputStream();
-        PrintStream err = new PrintStream(output, true, UTF_8);
+    @ParameterizedTest
+    @CsvSource({
+        "ETCDCTL_CACERT, ca.crt, https",
+        "ETCDCTL_KEY, client.key, https",
+        "ETCDCTL_INSECURE_TRANSPORT, false, https",
+        "ETCDCTL_INSECURE_SKIP_TLS_VERIFY, yes, https",
+        "ETCDCTL_ENDPOINTS, 'HTTPS://a:1,b:1', https",
+        "ETCDCTL_ENDPOINTS, 'http://a:1,b:1', http",
+        "ETCDCTL_INSECURE_TRANSPORT, true, http",
+        "ETCDCTL_INSECURE_SKIP_TLS_VERIFY, false, http"
+    })
+    void anyRequestForTlsSelectsTheScheme(String variable, String value, String scheme) {
+        ParseResult none = new CommandLine(ConnectionOptions.addTo(CommandSpec.create(), "")).parseArgs();
 
-        environment.remove("ETCDCTL_ENDPOINTS");
-        assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err))
-                .isEmpty();
+        assertThat(new ConnectionOptions(none, Map.of(variable, value)).urlOf("b:1"))
+                .isEqualTo(scheme + "://b:1");
+    }
+
+    @Test
+    void standbySourceWithoutASchemeUsesTlsBesideAnHttpsOne() {
+        assertThat(Endpoint.parseList("a:1, https://b:1,http://c:1", false))
+                .extracting(Endpoint::tls)
+                .containsExactly(true, true, false);
+        assertThat(Endpoint.parseList("a:1,http://c:1", false)).noneMatch(Endpoint::tls);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void missingPasswordWithoutATerminalRecommendsTheVariable(Command command) {
+        assertThat(run(command, "--user=root"))
+                .startsWith("128 ")
+                .contains("set ETCDCTL_PASSWORD")
+                .doesNotContain("--password", "name:password");
     }
 
     @Test

@@ -90,6 +90,14 @@ public final class RotatingFile extends OutputStream {
         return knowsModes(file) ? Files.getPosixFilePermissions(file) : OWNER_ONLY;
     }
 
+    /** Opens a file or pipe for appending. Only the owner can read a file that this creates. */
+    public static OutputStream withoutRotation(Path file) throws IOException {
+        // Opening a pipe twice would end its reader's input.
+        return Files.exists(file)
+                ? Files.newOutputStream(file, StandardOpenOption.APPEND)
+                : appending(file, OWNER_ONLY);
+    }
+
     public static RotatingFile open(Path file, LogRotation rotation) throws IOException {
         return open(file, rotation, InstantSource.system());
     }

@@ -13,13 +13,10 @@ import io.metastore.server.config.LogConfig;
 import io.metastore.server.internal.base.files.RotatingFile;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
@@ -28,19 +25,19 @@ import org.slf4j.LoggerFactory;
  * not depend on it, and embedded members never use this class.
  */
 public final class LogSetup {
-    /** Libraries that are verbose below WARN, and may log credentials in headers and frames. */
-    private static final Map<String, Level> LIBRARIES = Map.of(
-            "com.alipay.sofa.jraft", Level.WARN,
+    /** The only loggers that go below WARN. At DEBUG, libraries log headers and bodies, with their credentials. */
+    private static final String OWN_LOGGERS = "io.metastore";
+
+    /** Library loggers that are held at ERROR. */
+    private static final List<String> NOISY = List.of(
             // Warns of a missing snapshot at every start until one exists.
-            "com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage", Level.ERROR,
-            "io.netty", Level.WARN,
+            "com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage",
             // Warns because gRPC sets a TCP option on every connection, including Unix sockets.
-            "io.netty.bootstrap.ServerBootstrap", Level.ERROR,
-            "io.grpc", Level.WARN,
+            "io.netty.bootstrap.ServerBootstrap",
             // Logs a stack trace for each oversized or corrupt message, which any client can send. The client already
             // gets the error.
-            "io.grpc.netty.NettyServerStream", Level.ERROR,
-            "com.google.protobuf", Level.ERROR);
+            "io.grpc.netty.NettyServerStream",
+            "com.google.protobuf");
 
     private LogSetup() {}
 
@@ -74,13 +71,13 @@ public final class LogSetup {
         context.reset();
         Level level = levelOf(config.level());
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
-        root.setLevel(level);
+        root.setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
+        context.getLogger(OWN_LOGGERS).setLevel(level);
         if (level.isGreaterOrEqual(Level.INFO)) {
             context.addTurboFilter(new RaftRetryFilter());
             context.addTurboFilter(new RepeatFilter(new RepeatLimiter(System::nanoTime)));
         }
-        LIBRARIES.forEach(
-                (name, least) -> context.getLogger(name).setLevel(level.isGreaterOrEqual(least) ? level : least));
+        NOISY.forEach(name -> context.getLogger(name).setLevel(Level.ERROR));
         for (OutputStreamAppender<ILoggingEvent> appender : appenders) {
             appender.start();
             root.addAppender(appender);
@@ -117,7 +114,7 @@ public final class LogSetup {
         try {
             return config.rotation().isPresent()
                     ? RotatingFile.open(file, config.rotation().get())
-                    : Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+                    : RotatingFile.withoutRotation(file);
         } catch (NoSuchFileException missing) {
             throw new IOException("open %s: no such file or directory".formatted(file), missing);
         }

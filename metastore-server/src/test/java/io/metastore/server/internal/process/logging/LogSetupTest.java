@@ -9,6 +9,7 @@ import io.metastore.server.config.LogRotation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -128,5 +130,31 @@ class LogSetupTest {
 
         var root = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         assertThat(root.getAppender(full.toString()).isStarted()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"software.amazon.awssdk.http.auth.aws.Signer", "org.apache.hc.client5.http.wire", "any.Library"})
+    void noLibraryLogsItsHeadersAtDebug(String library) throws Exception {
+        Path file = directory.resolve("log");
+
+        apply("debug", file.toString());
+        logOneOfEach(library);
+
+        assertThat(written(file)).isEqualTo("WEF");
+    }
+
+    @Test
+    void newFileIsPrivateAndAnExistingOneKeepsItsMode() throws Exception {
+        Path created = directory.resolve("created");
+        Path existing = Files.createFile(directory.resolve("existing"));
+        Files.setPosixFilePermissions(existing, PosixFilePermissions.fromString("rw-r-----"));
+
+        apply("info", created.toString(), existing.toString());
+
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(created)))
+                .isEqualTo("rw-------");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(existing)))
+                .isEqualTo("rw-r-----");
     }
 }

@@ -39,7 +39,7 @@ record CollectorSettings(@Nullable SslContext tls, Metadata headers, boolean gzi
         return new CollectorSettings(tls, headers, gzip(environment), Duration.ofMillis(timeoutMillis));
     }
 
-    /** As in etcd, a CA file or a complete key pair turns TLS on. */
+    /** Any variable that asks for TLS turns it on. Without a CA file, the host's CAs verify the collector. */
     private static @Nullable SslContext tls(OtelEnvironment environment) {
         List<String> used = new ArrayList<>();
         Path ca = file(environment, environment.exporter("CERTIFICATE"), used);
@@ -52,12 +52,29 @@ record CollectorSettings(@Nullable SslContext tls, Metadata headers, boolean gzi
                 break;
             }
         }
+        if (key == null
+                && (environment.isSet(environment.exporter("CLIENT_CERTIFICATE"))
+                        || environment.isSet(environment.exporter("CLIENT_KEY")))) {
+            throw new IllegalArgumentException(
+                    "cannot use half a key pair: set both OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE and OTEL_EXPORTER_OTLP_CLIENT_KEY");
+        }
         try {
-            return used.isEmpty() ? null : ClientTls.ofPem(ca, certificate, key).context();
+            return !asksForTls(environment) && used.isEmpty()
+                    ? null
+                    : ClientTls.ofPem(ca, certificate, key).context();
         } catch (IllegalArgumentException unusable) {
             throw new IllegalArgumentException(
                     "cannot use " + String.join(", ", used) + ": " + unusable.getMessage(), unusable);
         }
+    }
+
+    /** The flag overrides the endpoint's address, but not its scheme. A misspelled boolean never selects plaintext. */
+    private static boolean asksForTls(OtelEnvironment environment) {
+        return !environment
+                        .text(environment.exporter("INSECURE"))
+                        .orElse("true")
+                        .equalsIgnoreCase("true")
+                || environment.isHttpsUrl(environment.exporter("ENDPOINT"));
     }
 
     private static @Nullable Path file(OtelEnvironment environment, String name, List<String> used) {

@@ -57,6 +57,7 @@ final class ExportQueue implements SpanProcessor {
 
     // Confined to the exporter thread.
     private long nextWarningNanos = System.nanoTime();
+    private long nextCollectorWarningNanos = System.nanoTime();
     private String lastError = "";
 
     ExportQueue(Collector collector, Settings settings, ThreadFactory threads) {
@@ -129,6 +130,11 @@ final class ExportQueue implements SpanProcessor {
             if (rejection.spans() > 0) {
                 dropped.addAndGet(Math.min(rejection.spans(), batch.size()));
                 lastError = "rejected by the collector: " + rejection.reason();
+            } else if (!rejection.reason().isEmpty() && System.nanoTime() - nextCollectorWarningNanos >= 0) {
+                LOG.warn(
+                        "the trace collector sent a warning message=\"{}\"",
+                        rejection.reason().replaceAll("\\s+", " "));
+                nextCollectorWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
             }
         } catch (IOException | RuntimeException | LinkageError failure) {
             // An application can have an incompatible encoder. An error that ended this thread would stop the member.

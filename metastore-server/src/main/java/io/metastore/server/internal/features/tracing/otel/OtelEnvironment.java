@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Splitter;
 import com.google.common.primitives.Ints;
+import io.metastore.internal.remote.Endpoint;
 import java.net.URLDecoder;
 import java.util.HashSet;
 import java.util.List;
@@ -30,6 +31,11 @@ final class OtelEnvironment {
 
     boolean isSet(String name) {
         return !variables.getOrDefault(name, "").isBlank();
+    }
+
+    /** Does not count as reading the variable, because the rest of the URL is ignored. */
+    boolean isHttpsUrl(String name) {
+        return Endpoint.isHttps(variables.getOrDefault(name, ""));
     }
 
     /** Returns the first variable if it is set, and otherwise the second. */

@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.Any;
 import com.google.rpc.RetryInfo;
 import io.grpc.Metadata;
@@ -36,7 +39,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 class OtlpCollectorTest {
@@ -169,6 +174,64 @@ class OtlpCollectorTest {
                 .hasMessageContainingAll("OTEL_EXPORTER_OTLP_CERTIFICATE", "no-such-file");
     }
 
+    @ParameterizedTest
+    @CsvSource({"INSECURE, false", "TRACES_INSECURE, FALSE", "INSECURE, no", "ENDPOINT, https://other:4317"})
+    void requestForTlsSendsNothingToAPlaintextCollector(String setting, String value) {
+        assertThatThrownBy(() ->
+                        export(Map.of("OTEL_EXPORTER_OTLP_" + setting, value, "OTEL_EXPORTER_OTLP_TIMEOUT", "300")))
+                .isInstanceOf(IOException.class);
+        assertThat(requests).isEmpty();
+        assertThat(CollectorSettings.from(new OtelEnvironment(Map.of("OTEL_EXPORTER_OTLP_" + setting, value)))
+                        .tls())
+                .isNotNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"INSECURE, true", "ENDPOINT, http://other:4317"})
+    void requestForPlaintextIsServed(String setting, String value) throws IOException {
+        export(Map.of("OTEL_EXPORTER_OTLP_" + setting, value));
+
+        assertThat(requests).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"CLIENT_KEY", "TRACES_CLIENT_CERTIFICATE"})
+    void halfAKeyPairIsRefused(String setting) {
+        assertThatThrownBy(() -> connect(Map.of("OTEL_EXPORTER_OTLP_" + setting, "file")))
+                .hasMessageContaining("half a key pair");
+    }
+
+    @Test
+    void warningInAPartialSuccessIsLoggedOnce() throws Exception {
+        response = HexFormat.of().parseHex("0a05" + "1203" + "6f6c64");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        Logger logger = (Logger) LoggerFactory.getLogger(ExportQueue.class);
+        log.start();
+        logger.addAppender(log);
+        ExportQueue queue =
+                new ExportQueue(connect(Map.of()), new ExportQueue.Settings(10, 1, Duration.ofMillis(10)), Thread::new);
+        try {
+            queue.start();
+            for (int i = 0; i < 3; i++) {
+                SdkTracerProvider.builder()
+                        .addSpanProcessor(queue)
+                        .build()
+                        .get("test")
+                        .spanBuilder("span")
+                        .startSpan()
+                        .end();
+                requests.take();
+            }
+        } finally {
+            queue.close();
+            logger.detachAppender(log);
+        }
+
+        assertThat(log.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsExactly("the trace collector sent a warning message=\"old\"");
+    }
+
     @Test
     void invalidNumbersKeepTheirDefaultsAndUnusedVariablesAreNamed() {
         OtelEnvironment environment = new OtelEnvironment(Map.of(
@@ -176,14 +239,14 @@ class OtlpCollectorTest {
                 "OTEL_BSP_SCHEDULE_DELAY", "5s",
                 "OTEL_EXPORTER_OTLP_TIMEOUT", "0",
                 "OTEL_EXPORTER_OTLP_CERTIFICATE", " ",
-                "OTEL_EXPORTER_OTLP_CLIENT_KEY", "key-without-certificate",
+                "OTEL_EXPORTER_OTLP_ENDPOINT", "http://other:4317",
                 "OTEL_SERVICE_NAME", "other",
                 "PATH", "/bin"));
 
         assertThat(ExportQueue.Settings.from(environment))
                 .isEqualTo(new ExportQueue.Settings(100, 100, Duration.ofSeconds(1)));
         assertThat(CollectorSettings.from(environment).timeout()).hasSeconds(10);
-        assertThat(environment.unread()).containsExactly("OTEL_EXPORTER_OTLP_CLIENT_KEY", "OTEL_SERVICE_NAME");
+        assertThat(environment.unread()).containsExactly("OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_SERVICE_NAME");
     }
 
     private String header(String name) {

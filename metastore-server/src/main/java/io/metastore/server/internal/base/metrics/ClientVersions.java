@@ -16,6 +16,8 @@ public final class ClientVersions {
     private static final String UNKNOWN = "unknown";
     /** Bounds label cardinality. Further versions count as unknown. */
     private static final int MAX_VERSIONS = 100;
+    /** A longer value counts as unknown too. */
+    private static final int MAX_VERSION_BYTES = 32;
 
     /** The calls of one version. */
     public static final class Calls {
@@ -61,6 +63,9 @@ public final class ClientVersions {
         VersionCounters before = last;
         if (Arrays.equals(before.bytes, version)) {
             return before.calls;
+        }
+        if (version.length > MAX_VERSION_BYTES) {
+            return unknown;
         }
         String text = new String(version, UTF_8);
         Calls calls = versions.get(text);

@@ -149,6 +149,8 @@ class MetricsTextTest {
     void versionsOfClientsAreCountedUpToABound() {
         ClientVersions versions = new ClientVersions(metrics);
         versions.unknown().count(true);
+        assertThat(versions.of(new byte[33])).isSameAs(versions.unknown());
+        assertThat(versions.of(new byte[32])).isNotSameAs(versions.unknown());
         for (String version : List.of("3.7", "3.7", "3.6")) {
             versions.of(version.getBytes(java.nio.charset.StandardCharsets.UTF_8))
                     .count(false);

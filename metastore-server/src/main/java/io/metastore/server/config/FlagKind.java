@@ -37,7 +37,7 @@ public enum FlagKind {
 
     private static final String SYNTAX = "parse error";
     private static final String RANGE = "value out of range";
-    private static final int MAX_DIGITS = 80;
+    static final int MAX_DIGITS = 80;
     private static final Pattern NUMBER = Pattern.compile("[-+]?(?:0[xX](?<hex>(?:_?[0-9a-fA-F])+)"
             + "|0[bB](?<binary>(?:_?[01])+)|0[oO]?(?<octal>(?:_?[0-7])+)|(?<decimal>0|[1-9](?:_?[0-9])*))");
     private static final Map<String, Integer> BASES = Map.of("hex", 16, "binary", 2, "octal", 8, "decimal", 10);

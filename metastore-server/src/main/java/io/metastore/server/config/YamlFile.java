@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -22,7 +21,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
+import org.snakeyaml.engine.v2.composer.Composer;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
@@ -31,6 +31,7 @@ import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.resolver.ScalarResolver;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
 import org.snakeyaml.engine.v2.schema.JsonSchema;
 
 /**
@@ -39,7 +40,6 @@ import org.snakeyaml.engine.v2.schema.JsonSchema;
  */
 final class YamlFile {
     private static final int MAX_BYTES = 1 << 20;
-    private static final int MAX_DEPTH = 32;
     private static final Tag UNQUOTED = new Tag("!unquoted");
     private static final Set<Tag> RESOLVED = Set.of(UNQUOTED, Tag.NULL, Tag.BOOL, Tag.INT, Tag.FLOAT);
     private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
@@ -47,9 +47,6 @@ final class YamlFile {
     private static final Set<String> FALSE = Set.of("false", "no", "off", "n");
     private static final Pattern DECIMAL = Pattern.compile("[-+]?(\\.\\d+|\\d+(\\.\\d*)?)([eE][-+]?\\d{1,3})?");
     private static final Pattern JSON = Pattern.compile("true|false|-?(0|[1-9]\\d*)(\\.\\d*)?([eE][-+]?\\d+)?");
-
-    /** Converting an anchored collection once keeps nested aliases from expanding exponentially. */
-    private final IdentityHashMap<Node, Object> collections = new IdentityHashMap<>();
 
     private YamlFile() {}
 
@@ -68,26 +65,15 @@ final class YamlFile {
 
     /** Returns the documents of a UTF-8 or UTF-16 file. */
     static List<@Nullable Object> read(Path file) throws ConfigException {
-        LoadSettings syntax = LoadSettings.builder()
-                .setLabel(file.toString())
-                .setSchema(new JsonSchema() {
-                    @Override
-                    public ScalarResolver getScalarResolver() {
-                        return (text, unquoted) -> unquoted ? UNQUOTED : Tag.STR;
-                    }
-                })
-                .build();
         byte[] text = {};
         try (InputStream in = Files.newInputStream(file)) {
             text = in.readNBytes(MAX_BYTES + 1);
             if (text.length > MAX_BYTES) {
                 throw new ConfigException(file + ": configuration file exceeds " + MAX_BYTES + " bytes");
             }
-            List<@Nullable Object> documents = new ArrayList<>();
-            for (Node document : new Compose(syntax).composeAllFromInputStream(new ByteArrayInputStream(text))) {
-                documents.add(new YamlFile().convert(document, 0));
-            }
-            return documents;
+            return parse(text, file.toString());
+        } catch (LimitedYamlParser.LimitException excessive) {
+            throw new ConfigException(file + ": " + excessive.getMessage());
         } catch (NoSuchFileException missing) {
             throw new ConfigException("open %s: no such file or directory".formatted(file));
         } catch (IOException unreadable) {
@@ -95,6 +81,25 @@ final class YamlFile {
         } catch (YamlEngineException | IllegalArgumentException invalid) {
             throw new ConfigException("%s is not valid YAML: %s%s".formatted(file, invalid.getMessage(), hint(text)));
         }
+    }
+
+    private static List<@Nullable Object> parse(byte[] text, String label) {
+        LoadSettings syntax = LoadSettings.builder()
+                .setLabel(label)
+                // Each refill copies the unfinished token, so a small buffer makes a long value quadratic.
+                .setBufferSize(text.length + 1)
+                .setSchema(new JsonSchema() {
+                    @Override
+                    public ScalarResolver getScalarResolver() {
+                        return (scalar, unquoted) -> unquoted ? UNQUOTED : Tag.STR;
+                    }
+                })
+                .build();
+        StreamReader reader = new StreamReader(syntax, new YamlUnicodeReader(new ByteArrayInputStream(text)));
+        List<@Nullable Object> documents = new ArrayList<>();
+        new Composer(syntax, new LimitedYamlParser(syntax, reader))
+                .forEachRemaining(document -> documents.add(convert(document, 0)));
+        return documents;
     }
 
     /** Text copied from a web page often has this invisible character, and the parser then blames another line. */
@@ -110,27 +115,20 @@ final class YamlFile {
         return TRUE.contains(word) || FALSE.contains(word) ? Optional.of(TRUE.contains(word)) : Optional.empty();
     }
 
-    private @Nullable Object convert(Node node, int depth) {
+    private static @Nullable Object convert(Node node, int depth) {
         if (node instanceof ScalarNode scalar) {
             return scalar(scalar);
         }
-        if (depth > MAX_DEPTH) {
+        if (depth > LimitedYamlParser.MAX_DEPTH) {
             throw new YamlEngineException("a value contains itself or is nested too deeply");
         }
-        if (!collections.containsKey(node)) {
-            collections.put(
-                    node,
-                    node instanceof SequenceNode list
-                            ? list.getValue().stream()
-                                    .map(item -> convert(item, depth + 1))
-                                    .toList()
-                            : mapping((MappingNode) node, depth + 1));
-        }
-        return collections.get(node);
+        return node instanceof SequenceNode list
+                ? list.getValue().stream().map(item -> convert(item, depth + 1)).toList()
+                : mapping((MappingNode) node, depth + 1);
     }
 
     /** The last occurrence of a key wins, whether it is written out or merged. */
-    private Map<Object, @Nullable Object> mapping(MappingNode node, int depth) {
+    private static Map<Object, @Nullable Object> mapping(MappingNode node, int depth) {
         Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
         for (NodeTuple entry : node.getValue()) {
             if (!(entry.getKeyNode() instanceof ScalarNode key)) {
@@ -173,6 +171,9 @@ final class YamlFile {
 
     /** Parses a YAML 1.1 integer or float. */
     static Optional<BigDecimal> asNumber(String text) {
+        if (text.length() > FlagKind.MAX_DIGITS) {
+            return Optional.empty(); // converting digits takes quadratic time
+        }
         String digits = text.startsWith("_") ? text : text.replace("_", "");
         return FlagKind.numberIn(digits)
                 .map(BigDecimal::new)

@@ -10,6 +10,9 @@ import java.util.regex.Pattern;
 /** Parses Go durations such as {@code 300ms}, {@code 1.5h} and {@code 2h45m}. Unlike Go, also accepts days of 24 hours: {@code 7d}. */
 public final class GoDuration {
     private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h|d)");
+    /** Matching and converting digits take quadratic time. */
+    private static final int MAX_LENGTH = 80;
+
     private static final Map<String, Long> NANOS = Map.of(
             "ns", 1L,
             "us", 1_000L,
@@ -27,6 +30,9 @@ public final class GoDuration {
     public static Optional<Duration> parse(String text) {
         if (text.equals("0")) {
             return Optional.of(Duration.ZERO);
+        }
+        if (text.length() > MAX_LENGTH) {
+            return Optional.empty();
         }
         Matcher part = PART.matcher(text);
         BigInteger nanos = BigInteger.ZERO;

@@ -84,4 +84,13 @@ class CredentialFilesTest {
         Files.write(used.key(), Files.readAllBytes(next.key()));
         assertThat(tls.context()).isNotSameAs(first);
     }
+
+    @Test
+    void fileIsReadUpToTheLimit() throws Exception {
+        Path file = Files.write(directory.resolve("large"), new byte[CredentialFiles.MAX_BYTES]);
+        assertThat(CredentialFiles.read(file)).hasSize(CredentialFiles.MAX_BYTES);
+
+        Files.write(file, new byte[CredentialFiles.MAX_BYTES + 1]);
+        assertThatThrownBy(() -> CredentialFiles.read(file)).hasMessageContaining("exceeds 4194304 bytes");
+    }
 }

@@ -1,5 +1,6 @@
 package io.metastore.storage.bolt;
 
+import io.metastore.storage.internal.ReadLimit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -45,6 +46,7 @@ public final class BoltFile implements AutoCloseable {
                         meta.pageBytes(),
                         meta.pages()));
             }
+            requireMemory(meta.pages() / Byte.SIZE, "the map of " + meta.pages() + " pages");
             return new BoltFile(channel, meta);
         } catch (IOException | RuntimeException failure) {
             channel.close();
@@ -69,9 +71,13 @@ public final class BoltFile implements AutoCloseable {
         return (int) meta.pages();
     }
 
-    /** Reads a branch or leaf page with its overflow pages. */
-    BoltPage page(long id, BitSet seen) throws IOException {
-        byte[] first = read(id, 1);
+    /**
+     * Reads a branch or leaf page, as far as its elements reach into its overflow pages.
+     *
+     * @param heldBytes the size of the pages above it, which stay in memory
+     */
+    BoltPage page(long id, BitSet seen, long heldBytes) throws IOException {
+        byte[] first = read(id, meta.pageBytes());
         ByteBuffer header = ByteBuffer.wrap(first).order(ByteOrder.LITTLE_ENDIAN);
         long named = header.getLong();
         long more = Integer.toUnsignedLong(header.getInt(BoltFormat.HEADER_BYTES - Integer.BYTES));
@@ -90,7 +96,20 @@ public final class BoltFile implements AutoCloseable {
             }
             seen.set((int) part);
         }
-        return new BoltPage(id, more == 0 ? first : read(id, more + 1));
+        long size = (more + 1) * meta.pageBytes();
+        int tableBytes = (int) Math.min(size, BoltPage.tableBytes(first));
+        long used = new BoltPage(id, tableBytes <= first.length ? first : read(id, tableBytes)).usedBytes(size);
+        if (used <= first.length) {
+            return new BoltPage(id, first);
+        }
+        requireMemory(heldBytes + used, "page " + id);
+        return new BoltPage(id, read(id, (int) used));
+    }
+
+    private static void requireMemory(long bytes, String part) throws BoltException {
+        if (bytes > ReadLimit.BYTES) {
+            throw new BoltException(ReadLimit.refusal(bytes, part));
+        }
     }
 
     @Override
@@ -98,16 +117,11 @@ public final class BoltFile implements AutoCloseable {
         channel.close();
     }
 
-    private byte[] read(long id, long count) throws IOException {
-        if (id < BoltFormat.META_PAGES || id >= meta.pages() || count > meta.pages() - id) {
+    private byte[] read(long id, int length) throws IOException {
+        if (id < BoltFormat.META_PAGES || id >= meta.pages()) {
             throw new BoltException(String.format(Locale.ROOT, "page %d: out of bounds: %d", id, meta.pages()));
         }
-        long length = count * meta.pageBytes();
-        if (length > Integer.MAX_VALUE - 8) {
-            throw new BoltException(
-                    String.format(Locale.ROOT, "page %d: %d bytes are too many for a page", id, length));
-        }
-        byte[] bytes = new byte[(int) length];
+        byte[] bytes = new byte[length];
         if (read(channel, id * meta.pageBytes(), bytes) < bytes.length) {
             throw new BoltException(String.format(Locale.ROOT, "page %d: the file was truncated while being read", id));
         }
@@ -163,24 +177,32 @@ public final class BoltFile implements AutoCloseable {
         if (meta.freelistPage() == BoltFormat.NO_FREELIST) {
             return pages;
         }
-        ByteBuffer list = ByteBuffer.wrap(read(meta.freelistPage(), 1)).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer list =
+                ByteBuffer.wrap(read(meta.freelistPage(), meta.pageBytes())).order(ByteOrder.LITTLE_ENDIAN);
         int kind = Short.toUnsignedInt(list.getShort(Long.BYTES));
         if (kind != BoltFormat.FREELIST) {
             throw new BoltException(String.format(
                     Locale.ROOT, "page %d: invalid type: %#x where the freelist belongs", meta.freelistPage(), kind));
         }
         long more = Integer.toUnsignedLong(list.getInt(BoltFormat.HEADER_BYTES - Integer.BYTES));
-        list = ByteBuffer.wrap(read(meta.freelistPage(), more + 1)).order(ByteOrder.LITTLE_ENDIAN);
+        if (more >= meta.pages() - meta.freelistPage()) {
+            throw new BoltException(
+                    String.format(Locale.ROOT, "page %d: out of bounds: %d", meta.freelistPage(), meta.pages()));
+        }
         long count = Short.toUnsignedInt(list.getShort(Long.BYTES + Short.BYTES));
         list.position(BoltFormat.HEADER_BYTES);
         if (count == BoltFormat.COUNT_FOLLOWS) {
             count = list.getLong();
         }
-        if (count < 0 || count > list.remaining() / Long.BYTES) {
+        if (count < 0 || count > (more * meta.pageBytes() + list.remaining()) / Long.BYTES) {
             throw new BoltException(
                     String.format(Locale.ROOT, "page %d: %d free pages do not fit", meta.freelistPage(), count));
         }
+        long page = meta.freelistPage();
         for (long i = 0; i < count; i++) {
+            if (!list.hasRemaining()) {
+                list = ByteBuffer.wrap(read(++page, meta.pageBytes())).order(ByteOrder.LITTLE_ENDIAN);
+            }
             long id = list.getLong();
             if (id < BoltFormat.META_PAGES || id >= meta.pages()) {
                 throw new BoltException(String.format(Locale.ROOT, "page %d: out of bounds: %d", id, meta.pages()));

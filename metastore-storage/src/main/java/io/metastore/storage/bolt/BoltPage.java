@@ -38,6 +38,46 @@ final class BoltPage {
         }
     }
 
+    /** The length of the header and the element table of a page that starts with these bytes. */
+    static int tableBytes(byte[] start) {
+        short count = ByteBuffer.wrap(start).order(ByteOrder.LITTLE_ENDIAN).getShort(Long.BYTES + Short.BYTES);
+        return elementAt(Short.toUnsignedInt(count));
+    }
+
+    /**
+     * Returns where the last key or value ends. It needs only the element table. Elements must not overlap, because a
+     * small file could then make its reader copy the same bytes thousands of times.
+     *
+     * @param size the length of the page with its overflow pages
+     */
+    long usedBytes(long size) throws BoltException {
+        long end = elementAt(count);
+        long content = end;
+        for (int i = 0; i < count; i++) {
+            int at = elementAt(i) + (isLeaf() ? Integer.BYTES : 0);
+            long length = unsigned(at + Integer.BYTES) + (isLeaf() ? unsigned(at + 2 * Integer.BYTES) : 0);
+            end = Math.max(end, elementAt(i) + unsigned(at) + length);
+            content += length;
+        }
+        if (end > size) {
+            throw new BoltException(
+                    String.format(Locale.ROOT, "page %d: an element reaches to byte %d of %d", id, end, size));
+        }
+        if (content > end) {
+            throw new BoltException(String.format(Locale.ROOT, "page %d: elements overlap", id));
+        }
+        return end;
+    }
+
+    private long unsigned(int at) {
+        return Integer.toUnsignedLong(numbers.getInt(at));
+    }
+
+    /** The bytes that this object holds. */
+    int size() {
+        return bytes.length;
+    }
+
     long id() {
         return id;
     }

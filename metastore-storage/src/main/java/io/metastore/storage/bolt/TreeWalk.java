@@ -19,6 +19,8 @@ final class TreeWalk {
 
     private final BoltFile file;
     private final BitSet seen;
+    /** The size of the pages from the root to the current one. */
+    private long heldBytes;
 
     TreeWalk(BoltFile file) {
         this.file = file;
@@ -47,6 +49,7 @@ final class TreeWalk {
         if (level == MAX_LEVELS) {
             throw new BoltException(String.format(Locale.ROOT, "page %d: more than %d levels", page.id(), MAX_LEVELS));
         }
+        heldBytes += page.size();
         byte[] previous = null;
         for (int i = 0; i < page.count(); i++) {
             byte[] key = page.key(i);
@@ -61,10 +64,11 @@ final class TreeWalk {
                 walk(page(page.child(i)), new Bounds(key, next), level + 1, leaves);
             }
         }
+        heldBytes -= page.size();
     }
 
     private BoltPage page(long id) throws IOException {
-        return file.page(id, seen);
+        return file.page(id, seen, heldBytes);
     }
 
     /** The entries of the root are buckets. */
@@ -93,6 +97,9 @@ final class TreeWalk {
             if (root == 0 && !top.isLeaf()) {
                 throw new BoltException(
                         String.format(Locale.ROOT, "page %d: an inline bucket has branches", leaf.id()));
+            }
+            if (root == 0) {
+                top.usedBytes(top.size());
             }
             walk(top, new Bounds(null, null), 0, (page, i, key) -> {
                 if (page.isBucket(i)) {

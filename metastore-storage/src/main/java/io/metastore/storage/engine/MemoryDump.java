@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import io.metastore.storage.internal.ReadLimit;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -65,10 +66,6 @@ final class MemoryDump {
     }
 
     private static byte[] readBytes(DataInputStream in) throws IOException {
-        int length = in.readInt();
-        if (length < 0) {
-            throw new IOException("a record has a negative length");
-        }
-        return in.readNBytes(length);
+        return in.readNBytes(ReadLimit.checked(Integer.toUnsignedLong(in.readInt()), "a record"));
     }
 }

@@ -24,6 +24,9 @@ public record SnapshotManifest(long index, long term, Map<String, Content> files
 
     public static final String FILE_NAME = "manifest";
 
+    /** Enough for 100,000 files. */
+    private static final int MAX_BYTES = 4 << 20;
+
     private static final String FIRST_LINE = "metastore-snapshot 1";
     private static final int READ_BYTES = 128 << 10;
 
@@ -100,6 +103,9 @@ public record SnapshotManifest(long index, long term, Map<String, Content> files
     /** Reads and verifies the manifest of {@code snapshot}. */
     public static SnapshotManifest read(Path snapshot) throws IOException {
         Path file = snapshot.resolve(FILE_NAME);
+        if (Files.size(file) > MAX_BYTES) {
+            throw new IOException("snapshot is damaged: " + file + " exceeds " + MAX_BYTES + " bytes");
+        }
         return parse(Files.readAllBytes(file), file.toString());
     }
 

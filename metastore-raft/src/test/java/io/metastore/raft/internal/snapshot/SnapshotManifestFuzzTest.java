@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import com.sun.management.ThreadMXBean;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +15,7 @@ import java.util.Base64;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A manifest comes from a peer. Every input must be rejected or name only files inside its snapshot. */
@@ -39,10 +42,13 @@ class SnapshotManifestFuzzTest {
     @FuzzTest
     void manifest(byte[] body) {
         SnapshotManifest manifest;
+        long before = allocatedBytes();
         try {
             manifest = SnapshotManifest.parse(sealed(body), "manifest");
         } catch (IOException refused) {
             return;
+        } finally {
+            assertThat(allocatedBytes() - before).isLessThan((4 << 20) + 200L * body.length);
         }
         assertThat(manifest.files().keySet())
                 .allMatch(name -> SNAPSHOT.resolve(name).normalize().startsWith(SNAPSHOT));
@@ -54,5 +60,16 @@ class SnapshotManifestFuzzTest {
         crc.update(body);
         byte[] end = "end %08x\n".formatted(crc.getValue()).getBytes(UTF_8);
         return ByteBuffer.allocate(body.length + end.length).put(body).put(end).array();
+    }
+
+    @Test
+    void oversizedManifestIsRefusedUnread(@TempDir Path snapshot) throws IOException {
+        Files.write(snapshot.resolve(SnapshotManifest.FILE_NAME), new byte[(4 << 20) + 1]);
+
+        assertThatCode(() -> SnapshotManifest.read(snapshot)).hasMessageContaining("exceeds 4194304 bytes");
+    }
+
+    private static long allocatedBytes() {
+        return ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getCurrentThreadAllocatedBytes();
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.server.internal.features.etcdimport;
 
 import com.google.protobuf.ByteString;
 import io.metastore.storage.cluster.Member;
+import io.metastore.storage.internal.ReadLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ record EtcdSnapshot(EtcdConfState configuration, EtcdJson root) {
         if (index == 0 || (!needsFile && !inRecord.equals(EtcdConfState.NONE) && !Files.exists(file))) {
             return new EtcdSnapshot(inRecord, EtcdJson.parse(""));
         }
+        ReadLimit.checked(Files.size(file), "the Raft snapshot " + file);
         ProtoFields envelope = ProtoFields.parse(ByteString.copyFrom(Files.readAllBytes(file)));
         CRC32C crc = new CRC32C();
         crc.update(envelope.bytes(2).asReadOnlyByteBuffer());

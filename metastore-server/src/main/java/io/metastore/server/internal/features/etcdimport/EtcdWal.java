@@ -2,6 +2,7 @@ package io.metastore.server.internal.features.etcdimport;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.metastore.storage.internal.ReadLimit;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -93,7 +94,7 @@ final class EtcdWal implements AutoCloseable {
             if (padded > Math.min(size - offset, Integer.MAX_VALUE)) {
                 throw corrupt(file, offset);
             }
-            byte[] frame = in.readNBytes((int) padded);
+            byte[] frame = in.readNBytes(ReadLimit.checked(padded, "a record in " + file));
             ProtoFields record = verify(ByteString.copyFrom(frame, 0, (int) length));
             if (record == null) {
                 if (mayBeTorn && hasUnwrittenSector(frame, offset) && isRestUnwritten(in)) {

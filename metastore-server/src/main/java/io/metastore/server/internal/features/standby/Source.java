@@ -24,11 +24,12 @@ import io.metastore.internal.remote.Login;
 import io.metastore.internal.remote.Route;
 import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.internal.tls.ClientFiles;
+import io.metastore.internal.tls.CredentialFiles;
 import io.metastore.internal.tls.TextFiles;
 import io.metastore.server.config.StandbyConfig;
+import io.metastore.server.internal.base.data.DataFiles;
 import io.metastore.server.internal.features.backup.Progress;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -115,9 +116,10 @@ final class Source implements AutoCloseable {
     private static @Nullable Login loginOf(StandbyConfig config) {
         Path file = config.passwordFile().orElse(null);
         try {
-            return file == null ? null : new Login(config.user(), TextFiles.password(Files.readAllBytes(file)));
+            return file == null ? null : new Login(config.user(), TextFiles.password(CredentialFiles.read(file)));
         } catch (IOException unreadable) {
-            throw new IllegalArgumentException("cannot read --standby-password-file: " + unreadable, unreadable);
+            throw new IllegalArgumentException(
+                    "cannot read --standby-password-file: " + DataFiles.reasonOf(unreadable), unreadable);
         }
     }
 

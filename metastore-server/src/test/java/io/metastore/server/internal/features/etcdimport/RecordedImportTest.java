@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.internal.process.cli.OfflineCommand;
+import io.metastore.storage.internal.ReadLimit;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -73,6 +75,18 @@ class RecordedImportTest {
             Files.delete(snapshot);
         }
         assertThat(check("3.5.16/m1", 1)).contains("no such file", ".snap");
+    }
+
+    @Test
+    void refusesAWalRecordThatIsTooLargeForTheHeap() throws IOException {
+        try (var segments = Files.list(directory.resolve("3.6.5/m0/member/wal"));
+                var wal = new RandomAccessFile(
+                        segments.sorted().findFirst().orElseThrow().toFile(), "rw")) {
+            wal.writeLong(Long.reverseBytes(ReadLimit.BYTES + 1L));
+            wal.setLength(2L * ReadLimit.BYTES);
+        }
+
+        assertThat(check("3.6.5/m0", 1)).contains("a record in ", "the limit is " + ReadLimit.BYTES);
     }
 
     private static void replace(Path file, String text, String replacement) throws IOException {

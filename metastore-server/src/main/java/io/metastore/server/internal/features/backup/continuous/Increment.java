@@ -3,6 +3,7 @@ package io.metastore.server.internal.features.backup.continuous;
 import com.google.common.io.ByteStreams;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Upload;
+import io.metastore.storage.internal.ReadLimit;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -190,7 +191,12 @@ final class Increment {
                 in.skipNBytes(HEADER_BYTES);
                 for (long offset = HEADER_BYTES; offset < bodyBytes; ) {
                     ByteBuffer header = read(in, ENTRY_HEADER_BYTES);
-                    AppliedEntry entry = new AppliedEntry(Position.read(header), read(in, header.getInt()));
+                    Position position = Position.read(header);
+                    long length = Integer.toUnsignedLong(header.getInt());
+                    if (length > bodyBytes - offset - ENTRY_HEADER_BYTES) {
+                        throw new IOException(file + ": an entry reaches past the end of the file");
+                    }
+                    AppliedEntry entry = new AppliedEntry(position, read(in, ReadLimit.checked(length, "an entry")));
                     offset += ENTRY_HEADER_BYTES + entry.data().remaining();
                     if (!visitor.visit(entry)) {
                         return;

@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -77,16 +78,14 @@ final class HistoryCompression {
         }
     }
 
-    /** The binding's builder lacks these options, and writes compression types in a form that RocksDB rejects. */
     private MutableColumnFamilyOptions zstandard() throws ReflectiveOperationException {
-        String[] names = {"target_file_size_base", "compression", "compression_opts"};
-        String[] values = {
-            Long.toString(fileBytes),
-            "kZSTD",
-            "{level=1;max_dict_bytes=" + dictionaryBytes + ";max_dict_buffer_bytes=" + DICTIONARY_SOURCE_BYTES + "}"
-        };
-        var constructor = MutableColumnFamilyOptions.class.getDeclaredConstructor(String[].class, String[].class);
-        constructor.setAccessible(true);
-        return constructor.newInstance(names, values);
+        return RocksFamilies.mutable(Map.of(
+                "target_file_size_base",
+                Long.toString(fileBytes),
+                "compression",
+                "kZSTD",
+                "compression_opts",
+                "{level=1;max_dict_bytes=" + dictionaryBytes + ";max_dict_buffer_bytes=" + DICTIONARY_SOURCE_BYTES
+                        + "}"));
     }
 }

@@ -41,6 +41,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
         return false;
     }
 
+    /** Whether the engine lacks the memory for more keys. It still accepts writes, so callers must stop adding data. */
+    default boolean isFull() {
+        return false;
+    }
+
     /** Makes everything written so far durable. */
     void flush();
 

@@ -28,6 +28,7 @@ final class RocksBatch implements EngineBatch {
     private byte[] bytes = new byte[16 << 10];
     private int end = HEADER_BYTES;
     private int operations;
+    private long longKeyBytes;
 
     @Override
     public void put(Bucket bucket, byte[] key, byte[] value) {
@@ -69,6 +70,12 @@ final class RocksBatch implements EngineBatch {
         fullBytes = 0;
         end = HEADER_BYTES;
         operations = 0;
+        longKeyBytes = 0;
+    }
+
+    /** The total length of the keys that concern {@link LongKeys}. */
+    long longKeyBytes() {
+        return longKeyBytes;
     }
 
     byte[] serialized() {
@@ -97,6 +104,9 @@ final class RocksBatch implements EngineBatch {
         number(key.length);
         append(key, key.length);
         operations++;
+        if (key.length >= LongKeys.MIN_BYTES) {
+            longKeyBytes += key.length;
+        }
     }
 
     private void append(byte[] source, int length) {

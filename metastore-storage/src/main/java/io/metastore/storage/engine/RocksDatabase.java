@@ -56,8 +56,10 @@ final class RocksDatabase implements AutoCloseable {
 
     private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
     private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Bucket.maxId() + 1];
+    private final Path directory;
     final RocksDB db;
     final HistoryCompression compression;
+    final LongKeys longKeys;
     final ReadOptions reads;
     final ReadOptions uncachedReads;
     final WriteOptions writes;
@@ -99,6 +101,9 @@ final class RocksDatabase implements AutoCloseable {
             writes = own(new WriteOptions().setDisableWAL(true));
             // Set the flag now: a compaction that starts without it cannot be canceled.
             compactions = own(new CompactRangeOptions().setCanceled(false));
+            this.directory = directory;
+            longKeys = new LongKeys(this, config);
+            longKeys.refresh();
         } catch (RocksDBException | RuntimeException | Error failure) {
             close();
             throw failure;
@@ -157,6 +162,14 @@ final class RocksDatabase implements AutoCloseable {
             }
         } finally {
             pace(DiskPace.FULL);
+        }
+    }
+
+    /** Rewrites a family into as few files as possible, unless that could fill the disk. */
+    synchronized void merge(Bucket bucket) throws RocksDBException {
+        if (2 * db.getLongProperty(family(bucket), "rocksdb.live-sst-files-size")
+                < directory.toFile().getUsableSpace()) {
+            rewrite(family(bucket));
         }
     }
 

@@ -160,6 +160,9 @@ public final class RocksEngine implements KvEngine {
             RocksDatabase open = database;
             open.db.write(open.writes, nativeBatch);
             open.compression.written(ours.bytes());
+            if (ours.longKeyBytes() > 0) {
+                open.longKeys.written(ours.longKeyBytes());
+            }
         } catch (RocksDBException failure) {
             throw failed("write", failure);
         } finally {
@@ -179,6 +182,11 @@ public final class RocksEngine implements KvEngine {
         } finally {
             guard.exit();
         }
+    }
+
+    @Override
+    public boolean isFull() {
+        return database.longKeys.isFull();
     }
 
     @Override
@@ -275,6 +283,7 @@ public final class RocksEngine implements KvEngine {
         guard.enter();
         try {
             database.compact(directory.toFile()::getUsableSpace);
+            database.longKeys.refresh();
         } catch (RocksDBException failure) {
             throw failed("compact", failure);
         } finally {

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Properties;
 import java.util.function.Consumer;
 import org.rocksdb.AbstractNativeReference;
@@ -15,6 +16,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.LRUCache;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.TablePropertiesCollectorFactory;
@@ -112,6 +114,10 @@ final class RocksFamilies {
     private static ColumnFamilyOptions withInsertHints() {
         Properties text = new Properties();
         text.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.1");
+        // A compaction holds the index of its output in memory. By default only compressed data counts toward a file's
+        // size,
+        // so long keys that compress well make that index a hundred times the size of the file.
+        text.setProperty("target_file_size_is_upper_bound", "true");
         return textOptions(text);
     }
 
@@ -142,6 +148,14 @@ final class RocksFamilies {
             both.setTablePropertiesCollectorFactory(List.of(collector));
             return new ColumnFamilyOptions(both);
         }
+    }
+
+    /** The binding's builder lacks some options, and writes compression types in a form that RocksDB rejects. */
+    static MutableColumnFamilyOptions mutable(Map<String, String> options) throws ReflectiveOperationException {
+        var constructor = MutableColumnFamilyOptions.class.getDeclaredConstructor(String[].class, String[].class);
+        constructor.setAccessible(true);
+        return constructor.newInstance(
+                options.keySet().toArray(String[]::new), options.values().toArray(String[]::new));
     }
 
     private static long memtableBytes(EngineConfig config) {

@@ -72,7 +72,7 @@ final class Prepared {
                 replica,
                 cluster.seat(),
                 opened.expiry(),
-                () -> disk.isFull() || heap.isFull(),
+                () -> disk.isFull() || heap.isFull() || opened.engine().isFull(),
                 threads,
                 instrumentation.metrics(),
                 closer);

@@ -69,6 +69,7 @@ public final class ConnectionOptions {
         }
     }
 
+    @SuppressWarnings("SystemConsoleNull") // JDK 17 lacks isTerminal; on 22 to 24 the password may come from a pipe
     private static String askForPassword(ParseResult flags) {
         Console terminal = System.console();
         char[] typed = terminal == null ? null : terminal.readPassword("Password: ");

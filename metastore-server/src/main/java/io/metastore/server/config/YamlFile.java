@@ -2,6 +2,7 @@ package io.metastore.server.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.metastore.internal.yaml.LimitedYamlParser;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -74,7 +74,7 @@ class ConfigFileFuzzTest {
 
     @Test
     void filesAtTheLimitsAreRead() throws Exception {
-        String longest = "1".repeat(LimitedYamlParser.MAX_SCALAR_CHARACTERS);
+        String longest = "1".repeat(65_536);
 
         assertThat(read("x: " + "[".repeat(31) + "]".repeat(31) + "\nname: m1").valueOf(Flag.NAME))
                 .isEqualTo("m1");

@@ -1,4 +1,4 @@
-package io.metastore.server.config;
+package io.metastore.internal.yaml;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,14 +16,14 @@ import org.snakeyaml.engine.v2.parser.ParserImpl;
 import org.snakeyaml.engine.v2.scanner.StreamReader;
 
 /** Checks nesting and size before the recursive composer builds a node. An alias counts as the value that it repeats. */
-final class LimitedYamlParser extends ParserImpl {
-    static final int MAX_DEPTH = 32;
-    static final int MAX_NODES = 100_000;
-    static final int MAX_CHARACTERS = 1 << 20;
-    static final int MAX_SCALAR_CHARACTERS = 64 << 10;
+public final class LimitedYamlParser extends ParserImpl {
+    public static final int MAX_DEPTH = 32;
+    private static final int MAX_NODES = 100_000;
+    private static final int MAX_CHARACTERS = 1 << 20;
+    private static final int MAX_SCALAR_CHARACTERS = 64 << 10;
 
     /** The file may be valid YAML, but is past a limit. */
-    static final class LimitException extends RuntimeException {
+    public static final class LimitException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private LimitException(String message) {
@@ -39,7 +39,7 @@ final class LimitedYamlParser extends ParserImpl {
     private final Map<Anchor, Size> anchors = new HashMap<>();
     private Size total = new Size(0, 0);
 
-    LimitedYamlParser(LoadSettings settings, StreamReader reader) {
+    public LimitedYamlParser(LoadSettings settings, StreamReader reader) {
         super(settings, reader);
     }
 

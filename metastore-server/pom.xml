@@ -297,12 +297,6 @@
       <version>${logback.version}</version>
       <optional>true</optional>
     </dependency>
-    <!-- For io.metastore.testing alone: who uses that has JUnit already. -->
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter-api</artifactId>
-      <optional>true</optional>
-    </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
@@ -380,7 +374,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeGroupIds>org.junit.jupiter,org.junit.platform,org.opentest4j,org.apiguardian,software.amazon,org.reactivestreams,io.opentelemetry</excludeGroupIds>
+              <excludeGroupIds>software.amazon,org.reactivestreams,io.opentelemetry</excludeGroupIds>
               <outputDirectory>${dist.directory}/lib</outputDirectory>
             </configuration>
           </execution>

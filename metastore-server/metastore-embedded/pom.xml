@@ -138,12 +138,6 @@
                     <exclude>**/JfrEventRegistration*</exclude>
                   </excludes>
                 </filter>
-                <filter>
-                  <artifact>io.metastore:metastore-server</artifact>
-                  <excludes>
-                    <exclude>io/metastore/testing/**</exclude>
-                  </excludes>
-                </filter>
                 <!-- Large parts that a member never loads. -->
                 <filter>
                   <artifact>com.google.api.grpc:proto-google-common-protos</artifact>

@@ -1,6 +1,6 @@
 package io.metastore.raft.log;
 
-import io.metastore.raft.shared.internal.EntryTooLarge;
+import io.metastore.raft.EntryTooLarge;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

@@ -17,10 +17,6 @@ public record BackupConfig(
         Path directory, Duration interval, Duration snapshotInterval, Duration retention, Optional<S3Config> s3) {
     private static final Duration MIN_DURATION = Duration.ofMillis(100);
 
-    public BackupConfig(Path directory, Duration interval, Duration snapshotInterval, Duration retention) {
-        this(directory, interval, snapshotInterval, retention, Optional.empty());
-    }
-
     /** Returns empty if continuous backup is disabled. */
     static Optional<BackupConfig> from(TypedOptions typed) {
         Duration interval = duration(typed, Flag.BACKUP_INTERVAL);
@@ -33,7 +29,8 @@ public record BackupConfig(
         }
         // An unused setting is still logged.
         S3Config.checkEndpoint(typed.options().get(Flag.BACKUP_S3_ENDPOINT), typed.problems());
-        return typed.path(Flag.BACKUP_DIR).map(path -> new BackupConfig(path, interval, snapshotInterval, retention));
+        return typed.path(Flag.BACKUP_DIR)
+                .map(path -> new BackupConfig(path, interval, snapshotInterval, retention, Optional.empty()));
     }
 
     private static Duration duration(TypedOptions typed, Flag flag) {

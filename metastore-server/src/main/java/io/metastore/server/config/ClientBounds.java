@@ -11,10 +11,6 @@ package io.metastore.server.config;
  */
 public record ClientBounds(
         int connectionsPerAddress, int leases, int wrongPasswords, int connections, int concurrentRequests) {
-    /** Uses the defaults for connections and concurrent requests. */
-    public ClientBounds(int connectionsPerAddress, int leases, int wrongPasswords) {
-        this(connectionsPerAddress, leases, wrongPasswords, 0, Integer.MAX_VALUE);
-    }
 
     static ClientBounds from(TypedOptions typed) {
         return new ClientBounds(

@@ -1,10 +1,10 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.Listener.Traffic;
+import io.metastore.server.config.value.CipherSuites;
+import io.metastore.server.config.value.SelfSigned;
+import io.metastore.server.config.value.TlsConfig;
 import io.metastore.server.config.value.Urls;
-import io.metastore.server.tls.CipherSuites;
-import io.metastore.server.tls.SelfSigned;
-import io.metastore.server.tls.TlsConfig;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;

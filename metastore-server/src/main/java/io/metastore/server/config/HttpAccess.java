@@ -19,16 +19,6 @@ public record HttpAccess(
         hostWhitelist = Set.copyOf(hostWhitelist);
     }
 
-    /** Lets the console write. */
-    public HttpAccess(Set<String> corsOrigins, Set<String> hostWhitelist, boolean gateway, boolean console) {
-        this(corsOrigins, hostWhitelist, gateway, console, false);
-    }
-
-    /** Leaves the console disabled. */
-    public HttpAccess(Set<String> corsOrigins, Set<String> hostWhitelist, boolean gateway) {
-        this(corsOrigins, hostWhitelist, gateway, false);
-    }
-
     static HttpAccess from(TypedOptions typed) {
         Options options = typed.options();
         return new HttpAccess(

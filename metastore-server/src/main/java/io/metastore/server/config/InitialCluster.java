@@ -19,13 +19,6 @@ import java.util.stream.Collectors;
  */
 public record InitialCluster(
         Map<String, List<URI>> peerUrlsByName, String token, boolean automatic, boolean membershipChecks) {
-    public InitialCluster(Map<String, List<URI>> peerUrlsByName, String token) {
-        this(peerUrlsByName, token, false);
-    }
-
-    public InitialCluster(Map<String, List<URI>> peerUrlsByName, String token, boolean automatic) {
-        this(peerUrlsByName, token, automatic, true);
-    }
 
     public InitialCluster {
         Map<String, List<URI>> copy = new LinkedHashMap<>();
@@ -126,10 +119,10 @@ public record InitialCluster(
             members.computeIfAbsent(entry.substring(0, equals).trim(), name -> new ArrayList<>())
                     .addAll(urls);
         }
-        return new InitialCluster(members, token);
+        return new InitialCluster(members, token, false, true);
     }
 
     static InitialCluster single(String name, List<URI> peerUrls, String token) {
-        return new InitialCluster(Map.of(name, peerUrls), token);
+        return new InitialCluster(Map.of(name, peerUrls), token, false, true);
     }
 }

@@ -15,11 +15,6 @@ public record Monitoring(boolean extensiveMetrics, List<FeatureGates.State> feat
         features = List.copyOf(features);
     }
 
-    /** Creates settings without tracing. */
-    public Monitoring(boolean extensiveMetrics, List<FeatureGates.State> features) {
-        this(extensiveMetrics, features, Optional.empty());
-    }
-
     /**
      * The export of traces.
      *

@@ -1,8 +1,8 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.CipherSuites;
 import io.metastore.server.config.value.GoDuration;
 import io.metastore.server.config.value.Sizes;
-import io.metastore.server.tls.CipherSuites;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

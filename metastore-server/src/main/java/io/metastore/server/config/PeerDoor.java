@@ -1,9 +1,9 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.Listener.Traffic;
-import io.metastore.server.tls.CipherSuites;
-import io.metastore.server.tls.SelfSigned;
-import io.metastore.server.tls.TlsConfig;
+import io.metastore.server.config.value.CipherSuites;
+import io.metastore.server.config.value.SelfSigned;
+import io.metastore.server.config.value.TlsConfig;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,11 +18,6 @@ public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
 
     public PeerDoor {
         urls = List.copyOf(urls);
-    }
-
-    /** Creates the settings of a member with the default leader priority. */
-    public PeerDoor(List<URI> urls, TlsConfig tls) {
-        this(urls, tls, 0);
     }
 
     static PeerDoor from(TypedOptions typed, List<URI> urls, Path dataDir, int certYears) {
@@ -74,7 +69,8 @@ public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
                         problems),
                 !typed.bool(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION),
                 cipherSuites(options),
-                versions(options));
+                versions(options),
+                false);
     }
 
     // FrontDoor reports errors in the next two settings, so they are dropped here.

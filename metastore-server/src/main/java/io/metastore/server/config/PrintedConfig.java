@@ -1,7 +1,7 @@
 package io.metastore.server.config;
 
+import io.metastore.internal.json.JsonText;
 import io.metastore.server.config.value.GoDuration;
-import io.metastore.server.internal.base.json.JsonText;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;

@@ -31,18 +31,6 @@ public record StandbyConfig(
         serverUris = List.copyOf(serverUris);
     }
 
-    /** Creates a configuration that verifies the source by its hosts. */
-    public StandbyConfig(
-            List<String> endpoints,
-            Optional<Path> trustedCa,
-            Optional<Path> certificate,
-            Optional<Path> key,
-            String user,
-            Optional<Path> passwordFile,
-            Duration verifyInterval) {
-        this(endpoints, trustedCa, certificate, key, user, passwordFile, verifyInterval, List.of());
-    }
-
     /** Returns empty without {@code --standby-of}. */
     static Optional<StandbyConfig> from(TypedOptions typed) {
         String listed = typed.options().get(Flag.STANDBY_OF);

@@ -1,8 +1,8 @@
 package io.metastore.server.config;
 
 import io.metastore.internal.tls.SubjectAltNames;
-import io.metastore.server.tls.AllowedNames;
-import io.metastore.server.tls.CertificateFiles;
+import io.metastore.server.config.value.AllowedNames;
+import io.metastore.server.config.value.CertificateFiles;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,4 +1,4 @@
-/** The released exception of a failed start. The data directory is in {@code internal.base.data}. */
+/** The exception of a failed start, under its documented name. The data directory is in {@code internal.base.data}. */
 @NullMarked
 package io.metastore.server.data;
 

@@ -65,22 +65,17 @@ class ArchitectureTest {
             .should()
             .resideInAnyPackage(packagesOf(LAYERS))
             .orShould()
-            .resideInAnyPackage(
-                    "io.metastore.server",
-                    "io.metastore.server.auth",
-                    "io.metastore.server.config..",
-                    "io.metastore.server.data",
-                    "io.metastore.server.tls");
+            .resideInAnyPackage("io.metastore.server", "io.metastore.server.config..", "io.metastore.server.data");
 
     @ArchTest
-    static final ArchRule theSettingsUseOnlyTheBaseLayer = noClasses()
+    static final ArchRule theSettingsUseNoLayer = noClasses()
             .that()
             .resideInAPackage("io.metastore.server.*..")
             .and()
             .resideOutsideOfPackage(INTERNAL + ".")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(packagesOf(LAYERS.subList(0, LAYERS.indexOf("base"))));
+            .resideInAnyPackage(packagesOf(LAYERS));
 
     @ArchTest
     static final ArchRule onlyTheWiringUsesOptionalFeatures = noClasses()
@@ -267,10 +262,6 @@ class ArchitectureTest {
             .resideInAnyPackage(INTERNAL + "process.logging..", INTERNAL + "process.systemd..");
 
     @ArchTest
-    static final ArchRule onlyTheExtensionDependsOnJUnit = noClasses()
-            .that()
-            .resideOutsideOfPackage("io.metastore.testing..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("org.junit..");
+    static final ArchRule noClassDependsOnJUnit =
+            noClasses().should().dependOnClassesThat().resideInAnyPackage("org.junit..");
 }

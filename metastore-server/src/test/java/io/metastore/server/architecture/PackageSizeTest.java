@@ -5,7 +5,6 @@ import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -23,21 +22,11 @@ class PackageSizeTest {
         try (Stream<Path> files = Files.walk(Path.of("../metastore-" + module, "src/main/java"))) {
             Map<Path, Long> sizes = files.filter(
                             file -> file.toString().endsWith(".java") && !file.endsWith("package-info.java"))
-                    .filter(file -> !isDeprecated(file))
                     .collect(groupingBy(Path::getParent, counting()));
 
             assertThat(sizes).isNotEmpty().allSatisfy((directory, classes) -> assertThat(classes)
                     .as("classes in %s", directory)
                     .isLessThanOrEqualTo(MAX_CLASSES));
-        }
-    }
-
-    /** A released name must stay in its package after the class has moved. */
-    private static boolean isDeprecated(Path source) {
-        try {
-            return Files.readString(source).contains("\n@Deprecated");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 }

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BackupConfigTest {
     @Test
     void readsFlagsEnvironmentAndYaml(@TempDir Path directory) throws Exception {
-        BackupConfig expected =
-                new BackupConfig(Path.of("b"), Duration.ofSeconds(5), Duration.ofHours(6), Duration.ofHours(72));
+        BackupConfig expected = new BackupConfig(
+                Path.of("b"), Duration.ofSeconds(5), Duration.ofHours(6), Duration.ofHours(72), Optional.empty());
         Path yaml = Files.writeString(directory.resolve("c.yaml"), "backup-dir: b\nbackup-retention: 72h\n");
 
         assertThat(parse(Map.of())).isEmpty();

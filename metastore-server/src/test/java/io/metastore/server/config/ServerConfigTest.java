@@ -3,8 +3,9 @@ package io.metastore.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.metastore.server.tls.CertificateFiles;
-import io.metastore.server.tls.TlsConfig;
+import io.metastore.server.config.value.CertificateFiles;
+import io.metastore.server.config.value.DiscoverySrv;
+import io.metastore.server.config.value.TlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;

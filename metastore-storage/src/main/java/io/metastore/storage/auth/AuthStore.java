@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.Role;
 import io.metastore.api.rpc.User;
-import io.metastore.storage.auth.internal.AuthFeed;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;

@@ -1,6 +1,5 @@
 package io.metastore.storage.engine;
 
-import io.metastore.storage.engine.internal.StateExcerpt;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

@@ -73,23 +73,18 @@ public final class Lessor {
         return leases.size();
     }
 
-    /** The keys attached to the lease as of the last batch, in key order. Reads the engine. */
-    public List<Key> keysOf(long id) {
-        return pageOf(id, null, Integer.MAX_VALUE, Long.MAX_VALUE);
-    }
-
-    /** Like {@link #keysOf} in bounded memory. Later keys may come from a later batch. */
+    /** The keys attached to the lease, in key order, read from the engine a page at a time. Later keys may come from a later batch. */
     public Iterable<Key> scanKeys(long id) {
         return () -> new AttachedKeys(after -> read(rows -> LeaseKeys.page(rows, id, after)), Map.of());
     }
 
-    /** The first and last of {@link #keysOf}; empty if there are none, or finding them would take a scan. */
+    /** The first and last of {@link #scanKeys}; empty if there are none, or finding them would take a scan. */
     public List<Key> endsOf(long id) {
         return read(rows -> rows instanceof KvEngine live ? LeaseKeys.ends(live, id, Map.of()) : List.of());
     }
 
     /**
-     * Returns a page of {@link #keysOf}.
+     * Returns a page of {@link #scanKeys}.
      * @param after the exclusive lower bound; null for none
      * @param mostKeys the maximum number of keys
      * @param enoughBytes the page ends once its keys reach this total size
@@ -99,7 +94,7 @@ public final class Lessor {
     }
 
     /**
-     * The count and total size of {@link #keysOf}, without loading the keys, which may not fit in
+     * The count and total size of {@link #scanKeys}, without loading the keys, which may not fit in
      * memory.
      * @param mostKeys counting stops at this number
      */
@@ -107,7 +102,7 @@ public final class Lessor {
         return read(rows -> LeaseKeys.size(rows, id, mostKeys));
     }
 
-    /** Whether {@link #keysOf} has the key. */
+    /** Whether {@link #scanKeys} has the key. */
     public boolean isAttached(long id, Key key) {
         return read(rows -> LeaseKeys.has(rows, id, key));
     }
@@ -128,14 +123,7 @@ public final class Lessor {
         return findNow(id).isPresent();
     }
 
-    /** The keys attached to the lease, the open batch included, in key order. */
-    public List<Key> keysNow(long id) {
-        List<Key> all = new ArrayList<>();
-        scanKeysNow(id).forEach(all::add);
-        return all;
-    }
-
-    /** Like {@link #keysNow} in bounded memory. The caller may detach the keys that it has received. */
+    /** Apply thread: like {@link #scanKeys}, including the open batch. The caller may detach the keys that it has received. */
     public Iterable<Key> scanKeysNow(long id) {
         return () -> keys.attached(id);
     }

@@ -4,7 +4,7 @@ import io.metastore.api.EtcdException;
 import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.engine.internal.StateExcerpt;
+import io.metastore.storage.engine.StateExcerpt;
 import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
 import io.metastore.storage.mvcc.internal.cache.ValueLoader;
 import io.metastore.storage.mvcc.internal.compaction.Hashes;

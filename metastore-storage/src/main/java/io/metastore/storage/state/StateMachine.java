@@ -14,7 +14,7 @@ import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.engine.internal.StateExcerpt;
+import io.metastore.storage.engine.StateExcerpt;
 import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.KvHash;

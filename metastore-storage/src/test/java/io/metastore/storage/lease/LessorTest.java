@@ -107,9 +107,9 @@ class LessorTest {
     private static void check(Lessor lessor, Model now, Model published) {
         for (long id : IDS) {
             assertThat(lessor.existsNow(id)).isEqualTo(now.leases.containsKey(id));
-            assertThat(lessor.keysNow(id)).containsExactlyElementsOf(now.keysOf(id));
+            assertThat(lessor.scanKeysNow(id)).containsExactlyElementsOf(now.keysOf(id));
             assertThat(lessor.endsNow(id)).isEqualTo(ends(List.copyOf(now.keysOf(id))));
-            assertThat(lessor.keysOf(id)).containsExactlyElementsOf(published.keysOf(id));
+            assertThat(lessor.scanKeys(id)).containsExactlyElementsOf(published.keysOf(id));
             assertThat(lessor.sizeOf(id, 4).keys())
                     .isEqualTo(Math.min(4, published.keysOf(id).size()));
             assertThat(lessor.pageOf(id, Key.of("k1"), 2, Long.MAX_VALUE))

@@ -228,7 +228,7 @@ class BackupRestoreTest {
                     restored.apply(command, Machine.INDEX, Machine.TERM).orThrow();
                     restored.commit(++index, Machine.TERM);
                 }
-                assertThat(restored.leases().keysOf(7)).containsExactly(Key.of("a"));
+                assertThat(restored.leases().scanKeys(7)).containsExactly(Key.of("a"));
             }
         }
     }

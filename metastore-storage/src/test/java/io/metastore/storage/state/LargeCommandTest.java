@@ -54,7 +54,7 @@ class LargeCommandTest {
                 .isEqualTo(IntStream.range(0, attached.size())
                         .mapToObj(sub -> "DELETE " + attached.get(sub) + "@" + revision + "." + sub)
                         .toList());
-        assertThat(machine.state.leases().keysOf(1)).isEmpty();
+        assertThat(machine.state.leases().scanKeys(1)).isEmpty();
     }
 
     @ParameterizedTest

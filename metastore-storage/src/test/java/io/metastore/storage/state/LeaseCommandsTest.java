@@ -158,7 +158,7 @@ class LeaseCommandsTest {
 
         try (StateMachine again = StateMachine.open(machine.engine, MvccConfig.DEFAULT)) {
             assertThat(again.leases().all()).containsExactly(new Lease(1, 600, 400));
-            assertThat(again.leases().keysOf(1)).containsExactly(Key.of("a"));
+            assertThat(again.leases().scanKeys(1)).containsExactly(Key.of("a"));
         }
     }
 
@@ -200,7 +200,6 @@ class LeaseCommandsTest {
     }
 
     private void assertAttached(long lease, String... keys) {
-        assertThat(machine.state.leases().keysOf(lease).stream().map(Key::toString))
-                .containsExactly(keys);
+        assertThat(machine.state.leases().scanKeys(lease)).map(Key::toString).containsExactly(keys);
     }
 }

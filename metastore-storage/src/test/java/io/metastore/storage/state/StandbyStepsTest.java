@@ -125,7 +125,7 @@ class StandbyStepsTest {
         apply(next().setLeases(
                         SourceLeases.newBuilder().addAbsent(9).setListedAfter(2).setListedBefore(3)));
         assertThat(state.leases().all()).containsExactly(new Lease(9, 5, 0));
-        assertThat(state.leases().keysOf(9)).hasSize(1);
+        assertThat(state.leases().scanKeys(9)).hasSize(1);
 
         apply(next().setLeases(
                         SourceLeases.newBuilder().addAbsent(9).setListedAfter(3).setListedBefore(3)));
@@ -150,11 +150,11 @@ class StandbyStepsTest {
                 Machine.INDEX,
                 Machine.TERM);
         assertThat(state.store().writer().batch().operations()).isLessThan(100);
-        assertThat(state.leases().keysOf(9)).hasSize(1000);
+        assertThat(state.leases().scanKeys(9)).hasSize(1000);
         apply(next());
 
         assertThat(state.leases().all()).isEmpty();
-        assertThat(state.leases().keysOf(9)).isEmpty();
+        assertThat(state.leases().scanKeys(9)).isEmpty();
         assertThat(state.store().liveKeys()).isEqualTo(1001);
         assertThat(machine.events).isEmpty();
     }

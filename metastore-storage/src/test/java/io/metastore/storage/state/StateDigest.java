@@ -24,7 +24,7 @@ record StateDigest(
             leases.put(
                     lease.id(),
                     lease.ttlSeconds() + "/" + lease.remainingSeconds() + " "
-                            + state.leases().keysOf(lease.id()));
+                            + state.leases().scanKeys(lease.id()));
         }
         return new StateDigest(
                 state.store().currentRevision(),

@@ -1,5 +1,6 @@
 package io.metastore.raft.internal.node;
 
+import io.metastore.raft.DiskReserve;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
@@ -12,7 +13,6 @@ import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
 import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.internal.workaround.PatchedNode;
 import io.metastore.raft.log.SegmentedLog;
-import io.metastore.raft.shared.internal.DiskReserve;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;

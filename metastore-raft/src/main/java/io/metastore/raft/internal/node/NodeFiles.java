@@ -2,6 +2,7 @@ package io.metastore.raft.internal.node;
 
 import com.alipay.sofa.jraft.NodeManager;
 import io.metastore.raft.DirectoryLock;
+import io.metastore.raft.EntryTooLarge;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftObserver;
 import io.metastore.raft.RaftStartException;
@@ -11,7 +12,6 @@ import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.log.LogOptions;
 import io.metastore.raft.log.LogScan;
 import io.metastore.raft.log.SegmentedLog;
-import io.metastore.raft.shared.internal.EntryTooLarge;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.metastore.raft.internal.snapshot;
 
-import io.metastore.raft.shared.internal.DiskReserve;
+import io.metastore.raft.DiskReserve;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

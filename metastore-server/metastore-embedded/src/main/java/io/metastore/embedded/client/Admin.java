@@ -46,14 +46,10 @@ public interface Admin {
      *
      * @param level the level of the release to roll back to; the upgrade notes list them
      */
-    default void holdFeatureLevel(int level) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement holdFeatureLevel()");
-    }
+    void holdFeatureLevel(int level);
 
     /** Lets the feature level rise again. Like {@code etcdctl downgrade cancel}, it also cancels a downgrade to an older etcd. */
-    default void releaseFeatureLevel() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement releaseFeatureLevel()");
-    }
+    void releaseFeatureLevel();
 
     /**
      * Saves a backup in etcd's snapshot format, for {@code metastore snapshot restore}. An existing file is replaced only by a

@@ -50,13 +50,9 @@ public interface AsyncMetaStoreClient {
     CompletableFuture<Page> scan(String prefix, int pageSize);
 
     /** Fetches the first page of a query. */
-    default CompletableFuture<Page> read(Query query) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement read()");
-    }
+    CompletableFuture<Page> read(Query query);
 
-    default CompletableFuture<Long> count(Query query) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement count()");
-    }
+    CompletableFuture<Long> count(Query query);
 
     CompletableFuture<TxnResult> commit(Txn txn);
 
@@ -74,13 +70,9 @@ public interface AsyncMetaStoreClient {
 
     CompletableFuture<Watch> watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener);
 
-    default CompletableFuture<Watch> watchChanges(String key, long fromRevision, Consumer<Change> listener) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchChanges()");
-    }
+    CompletableFuture<Watch> watchChanges(String key, long fromRevision, Consumer<Change> listener);
 
-    default CompletableFuture<Watch> watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchPrefixChanges()");
-    }
+    CompletableFuture<Watch> watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener);
 
     CompletableFuture<Lease> grantLease(Duration ttl);
 

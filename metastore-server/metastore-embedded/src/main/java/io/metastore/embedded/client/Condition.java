@@ -7,11 +7,11 @@ import static java.util.Objects.requireNonNull;
 public final class Condition {
     /** The test that a condition makes. */
     public enum Kind {
-        /** The key exists, and has the {@link Condition#version} if that is not 0. */
         EXISTS,
         VALUE,
         CREATE_REVISION,
-        MOD_REVISION
+        MOD_REVISION,
+        VERSION
     }
 
     private final Kind kind;
@@ -65,7 +65,7 @@ public final class Condition {
         if (version < 0) {
             throw new IllegalArgumentException("the version must not be negative: " + version);
         }
-        return version == 0 ? absent(key) : new Condition(Kind.EXISTS, key, new byte[0], 0, version);
+        return new Condition(Kind.VERSION, key, new byte[0], 0, version);
     }
 
     public Kind kind() {
@@ -86,7 +86,7 @@ public final class Condition {
         return revision;
     }
 
-    /** Returns the version that an existing key must have, or 0 if any will do. */
+    /** Returns the expected version; 0 for other kinds. */
     public long version() {
         return version;
     }

@@ -19,9 +19,7 @@ public interface MetaStoreClient {
     AsyncMetaStoreClient async();
 
     /** Returns the administrative calls, with this client's credentials and timeout. */
-    default Admin admin() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement admin()");
-    }
+    Admin admin();
 
     /** Returns a client that logs in as this user, and again whenever its token expires. Reuse it: a login is slow. */
     MetaStoreClient withCredentials(String user, String password);
@@ -32,9 +30,7 @@ public interface MetaStoreClient {
      * second, for 30 seconds or its longer timeout. Leases are not renewed meanwhile. The client also calls the supplier after
      * a denial, and repeats the request if the supplier names another user.
      */
-    default MetaStoreClient withCredentials(Supplier<Credentials> credentials) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement withCredentials(Supplier)");
-    }
+    MetaStoreClient withCredentials(Supplier<Credentials> credentials);
 
     /** Returns a client that waits at most this long for each response. The default is 30 seconds. */
     MetaStoreClient withTimeout(Duration timeout);
@@ -47,9 +43,7 @@ public interface MetaStoreClient {
      * and removes it from results. Commit a lock's {@linkplain Lock#guard guard} in the namespace that acquired the lock.
      * Compaction and {@link #admin} still affect the whole cluster.
      */
-    default MetaStoreClient withNamespace(String prefix) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement withNamespace()");
-    }
+    MetaStoreClient withNamespace(String prefix);
 
     Optional<KeyValue> get(String key);
 
@@ -102,14 +96,10 @@ public interface MetaStoreClient {
     Scan scan(String prefix, int pageSize);
 
     /** Reads a key, prefix or range with options. */
-    default Scan read(Query query) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement read()");
-    }
+    Scan read(Query query);
 
     /** Counts keys without fetching them. */
-    default long count(Query query) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement count()");
-    }
+    long count(Query query);
 
     TxnResult commit(Txn txn);
 
@@ -133,14 +123,10 @@ public interface MetaStoreClient {
     Watch watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener);
 
     /** Like {@link #watch(String, long, Consumer)}, and also fetches the previous version of the key. */
-    default Watch watchChanges(String key, long fromRevision, Consumer<Change> listener) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchChanges()");
-    }
+    Watch watchChanges(String key, long fromRevision, Consumer<Change> listener);
 
     /** Like {@link #watchPrefix(String, long, Consumer)}, and also fetches the previous version of each key. */
-    default Watch watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchPrefixChanges()");
-    }
+    Watch watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener);
 
     /** Creates a lease. It expires after {@code ttl} unless you call {@link Lease#keepAlive}. */
     Lease grantLease(Duration ttl);

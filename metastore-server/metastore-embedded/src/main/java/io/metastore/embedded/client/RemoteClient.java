@@ -8,17 +8,13 @@ import java.util.function.Consumer;
  */
 public interface RemoteClient extends MetaStoreClient, AutoCloseable {
     /** Returns the result of the latest probe. Sends no request. */
-    default ConnectionState connectionState() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement connectionState()");
-    }
+    ConnectionState connectionState();
 
     /**
      * Passes the current state and then each change to a listener, on one thread at a time. A listener that blocks can miss
      * short states, but receives the latest one. Its exceptions are logged.
      */
-    default Watch watchConnection(Consumer<ConnectionState> listener) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchConnection()");
-    }
+    Watch watchConnection(Consumer<ConnectionState> listener);
 
     /**
      * Closes the connection, also for the clients that the {@code with} methods returned. Watches fail; leases and locks that are

@@ -113,9 +113,9 @@ record KvCalls(Rpc rpc) {
         return switch (condition.kind()) {
             case EXISTS ->
                 compare.setTarget(Compare.CompareTarget.VERSION)
-                        .setResult(
-                                condition.version() == 0 ? Compare.CompareResult.GREATER : Compare.CompareResult.EQUAL)
-                        .setVersion(condition.version());
+                        .setResult(Compare.CompareResult.GREATER)
+                        .setVersion(0);
+            case VERSION -> compare.setTarget(Compare.CompareTarget.VERSION).setVersion(condition.version());
             case VALUE ->
                 compare.setTarget(Compare.CompareTarget.VALUE).setValue(ByteString.copyFrom(condition.value()));
             case CREATE_REVISION ->

@@ -3,7 +3,6 @@ package io.metastore.embedded.testing;
 import static java.util.Objects.requireNonNull;
 
 import io.metastore.embedded.client.MetaStoreClient;
-import io.metastore.internal.junit.OtherResolvers;
 import java.net.URI;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +40,7 @@ final class TestClusterExtension implements BeforeEachCallback, ParameterResolve
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
         return PARAMETERS.containsKey(parameter.getParameter().getType())
-                && !OtherResolvers.supply(parameter.getParameter(), context, ExtensionContext::getParent);
+                && !OtherResolvers.supply(parameter.getParameter(), context);
     }
 
     @Override

@@ -34,7 +34,7 @@ import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.ProcFs;
-import io.metastore.server.auth.AuthConfig;
+import io.metastore.server.config.value.AuthConfig;
 import io.metastore.server.internal.base.auth.TokenOptions;
 import io.metastore.server.internal.net.tls.TestCa;
 import io.metastore.server.internal.net.tls.TestCa.Issued;
@@ -285,7 +285,10 @@ class AbuseIT {
     /** Returns a root token issued at the given time, with an auth revision no older than the members'. */
     private String tokenOfRoot(Instant issued) throws TokenOptions.InvalidOptionsException {
         return new TokenOptions(Duration::parse)
-                .tokens(new AuthConfig(tokenOptions(), Duration.ZERO, 0), System::nanoTime, InstantSource.fixed(issued))
+                .tokens(
+                        new AuthConfig(tokenOptions(), Duration.ZERO, 0, false, true),
+                        System::nanoTime,
+                        InstantSource.fixed(issued))
                 .issue("root", Integer.MAX_VALUE);
     }
 

@@ -97,7 +97,7 @@ public final class BootstrapDriver implements AutoCloseable {
         }
         Map<String, List<URI>> members = new LinkedHashMap<>(cluster.peerUrlsByName());
         BootstrapFlags.urlsOf(disk.peers()).forEach(url -> members.put(url.getRawAuthority(), List.of(url)));
-        return new InitialCluster(members, cluster.token());
+        return new InitialCluster(members, cluster.token(), false, true);
     }
 
     /** An initial member is listed under its URLs in {@code --initial-cluster}, which may name its host differently. */

@@ -1,8 +1,8 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.server.config.ConfigException;
-import io.metastore.server.config.DiscoverySrv;
 import io.metastore.server.config.InitialCluster;
+import io.metastore.server.config.value.DiscoverySrv;
 import io.metastore.server.config.value.UrlEquivalence;
 import io.metastore.server.internal.net.dns.Resolver;
 import java.net.URI;
@@ -58,6 +58,6 @@ final class DnsDiscovery {
             failures.add(0, "cannot find local etcd member \"%s\" in SRV records".formatted(name));
             throw new ConfigException(String.join("; ", failures));
         }
-        return new InitialCluster(members, token);
+        return new InitialCluster(members, token, false, true);
     }
 }

@@ -7,7 +7,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.internal.concurrent.GuardedWorker;
-import io.metastore.raft.shared.internal.LogConflict;
+import io.metastore.raft.LogConflict;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.member.BootstrapStep.Exit;

@@ -21,7 +21,7 @@ import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchResponse;
-import io.metastore.server.auth.AuthConfig;
+import io.metastore.server.config.value.AuthConfig;
 import io.metastore.server.internal.base.auth.TokenOptions;
 import java.io.IOException;
 import java.io.InputStream;
@@ -178,7 +178,7 @@ final class AccessTable {
     private String signed(String user, long authRevision, Instant when) {
         try {
             return new TokenOptions(Duration::parse)
-                    .tokens(new AuthConfig(tokenOptions, Duration.ZERO, 4), System::nanoTime, () -> when)
+                    .tokens(new AuthConfig(tokenOptions, Duration.ZERO, 4, false, true), System::nanoTime, () -> when)
                     .issue(user, authRevision);
         } catch (TokenOptions.InvalidOptionsException invalid) {
             throw new AssertionError(invalid);

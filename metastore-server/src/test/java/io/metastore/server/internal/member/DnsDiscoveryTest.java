@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.config.ConfigException;
-import io.metastore.server.config.DiscoverySrv;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.config.value.DiscoverySrv;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.net.dns.NameServer;
 import io.metastore.server.internal.net.dns.Resolver;

@@ -170,13 +170,13 @@ final class SimulatedPod {
             return BootstrapFlags.of(
                     name(),
                     DEFAULT_URLS,
-                    new InitialCluster(Map.of(name(), DEFAULT_URLS), "etcd-cluster"),
+                    new InitialCluster(Map.of(name(), DEFAULT_URLS), "etcd-cluster", false, true),
                     false,
                     forceFlag,
                     checks);
         }
         if (initialMembers != null) {
-            InitialCluster cluster = new InitialCluster(initialMembers, "etcd-cluster");
+            InitialCluster cluster = new InitialCluster(initialMembers, "etcd-cluster", false, true);
             return BootstrapFlags.of(name(), advertised(), cluster, state == InitialState.AUTO, forceFlag, checks);
         }
         return FLAGS.computeIfAbsent(
@@ -221,7 +221,7 @@ final class SimulatedPod {
         for (int i = 0; i < size; i++) {
             members.put("pod-" + i, List.of(urlOf(i)));
         }
-        return new InitialCluster(members, token, true);
+        return new InitialCluster(members, token, true, true);
     }
 
     private URI urlOf(int number) {

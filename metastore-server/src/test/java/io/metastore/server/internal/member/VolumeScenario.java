@@ -10,6 +10,7 @@ import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.config.value.TlsConfig;
 import io.metastore.server.internal.features.backup.SnapshotCommand;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
@@ -19,7 +20,6 @@ import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.FreePorts;
-import io.metastore.server.tls.TlsConfig;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.net.URI;

@@ -2,7 +2,7 @@ package io.metastore.server.internal.base.auth;
 
 import io.metastore.api.EtcdError;
 import io.metastore.internal.tls.Pem;
-import io.metastore.server.auth.AuthConfig;
+import io.metastore.server.config.value.AuthConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

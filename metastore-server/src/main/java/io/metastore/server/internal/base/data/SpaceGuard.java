@@ -1,6 +1,6 @@
 package io.metastore.server.internal.base.data;
 
-import io.metastore.raft.shared.internal.DiskReserve;
+import io.metastore.raft.DiskReserve;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import com.google.common.collect.ImmutableMap;
 import io.metastore.api.standby.PreviousState;
 import io.metastore.api.standby.PromoteResponse;
 import io.metastore.api.standby.StandbyStatusResponse;
-import io.metastore.server.internal.base.json.JsonText;
+import io.metastore.internal.json.JsonText;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.LinkedHashMap;

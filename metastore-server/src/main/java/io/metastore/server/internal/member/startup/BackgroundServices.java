@@ -1,8 +1,8 @@
 package io.metastore.server.internal.member.startup;
 
 import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.raft.DiskReserve;
 import io.metastore.raft.RaftNode;
-import io.metastore.raft.shared.internal.DiskReserve;
 import io.metastore.server.config.AutoCompaction;
 import io.metastore.server.config.CorruptionChecks;
 import io.metastore.server.config.ServerConfig;

@@ -1,8 +1,8 @@
 package io.metastore.server.internal.member.startup;
 
+import io.metastore.raft.EntryTooLarge;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftStartException;
-import io.metastore.raft.shared.internal.EntryTooLarge;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.memory.CapacityCheck;

@@ -2,7 +2,7 @@ package io.metastore.server.internal.net.tls;
 
 import io.metastore.internal.tls.ChainVerifier;
 import io.metastore.internal.tls.SubjectAltNames;
-import io.metastore.server.tls.AllowedNames;
+import io.metastore.server.config.value.AllowedNames;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

@@ -2,8 +2,8 @@ package io.metastore.server.internal.net.tls;
 
 import io.metastore.internal.tls.Pem;
 import io.metastore.internal.tls.TlsFiles;
-import io.metastore.server.tls.CipherSuites;
-import io.metastore.server.tls.TlsConfig;
+import io.metastore.server.config.value.CipherSuites;
+import io.metastore.server.config.value.TlsConfig;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslSessionContext;
 import io.netty.handler.ssl.OpenSslSessionTicketKey;

@@ -1,8 +1,8 @@
 package io.metastore.server.internal.net.tls;
 
 import io.metastore.internal.tls.Spiffe;
-import io.metastore.server.tls.AllowedNames;
-import io.metastore.server.tls.TlsConfig;
+import io.metastore.server.config.value.AllowedNames;
+import io.metastore.server.config.value.TlsConfig;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;

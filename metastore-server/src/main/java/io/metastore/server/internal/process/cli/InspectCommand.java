@@ -5,9 +5,9 @@ import static io.metastore.server.config.Subcommands.option;
 import static io.metastore.server.config.Subcommands.required;
 import static io.metastore.server.config.Subcommands.writeOut;
 
+import io.metastore.internal.json.JsonText;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.StopMark;
-import io.metastore.server.internal.base.json.JsonText;
 import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
 import java.io.IOException;
 import java.io.PrintStream;

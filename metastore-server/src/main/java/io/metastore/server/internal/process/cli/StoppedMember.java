@@ -1,6 +1,6 @@
 package io.metastore.server.internal.process.cli;
 
-import io.metastore.raft.offline.internal.RaftFiles;
+import io.metastore.raft.RaftFiles;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
@@ -14,7 +14,7 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
-import io.metastore.storage.engine.internal.StateExcerpt;
+import io.metastore.storage.engine.StateExcerpt;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;

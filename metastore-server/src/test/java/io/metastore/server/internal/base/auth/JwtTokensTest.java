@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.metastore.api.EtcdError;
 import io.metastore.internal.tls.Pem;
-import io.metastore.server.auth.AuthConfig;
+import io.metastore.server.config.value.AuthConfig;
 import io.metastore.server.config.value.GoDuration;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.AuthStore;
@@ -330,7 +330,7 @@ class JwtTokensTest {
     private Tokens tokens(String options) throws Exception {
         return new TokenOptions(text ->
                         GoDuration.parse(text).orElseThrow(() -> new IllegalArgumentException("no duration: " + text)))
-                .tokens(new AuthConfig(options, Duration.ofMinutes(5), 4), System::nanoTime, now::get);
+                .tokens(new AuthConfig(options, Duration.ofMinutes(5), 4, false, true), System::nanoTime, now::get);
     }
 
     private void pass(Duration duration) {

@@ -2,7 +2,7 @@ package io.metastore.server.internal.base.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.raft.shared.internal.DiskReserve;
+import io.metastore.raft.DiskReserve;
 import io.metastore.server.internal.base.data.SpaceGuard.Borrower;
 import java.io.IOException;
 import java.nio.file.Path;

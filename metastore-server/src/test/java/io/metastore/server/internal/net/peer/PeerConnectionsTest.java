@@ -8,14 +8,14 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.LogConfig;
+import io.metastore.server.config.value.AllowedNames;
+import io.metastore.server.config.value.TlsConfig;
 import io.metastore.server.internal.net.tls.PeerClientTls;
 import io.metastore.server.internal.net.tls.TestCa;
 import io.metastore.server.internal.process.logging.LogSetup;
 import io.metastore.server.internal.process.logging.TestLogging;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
-import io.metastore.server.tls.AllowedNames;
-import io.metastore.server.tls.TlsConfig;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -195,10 +195,11 @@ class PeerConnectionsTest {
                 ca.certificate(),
                 false,
                 null,
-                new AllowedNames(List.of(), List.of()),
+                new AllowedNames(List.of(), List.of(), List.of()),
                 false,
                 List.of(),
-                List.of("TLSv1.3"))));
+                List.of("TLSv1.3"),
+                false)));
 
         assertEchoes(connect(url), 1 << 20);
         assertThat(PeerDiscovery.askUntil(dialer, List.of(url), any -> true, TIMEOUT, failure -> {}))

@@ -7,15 +7,15 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.Listener;
+import io.metastore.server.config.value.AllowedNames;
+import io.metastore.server.config.value.SelfSigned;
+import io.metastore.server.config.value.TlsConfig;
 import io.metastore.server.internal.net.tls.PeerClientTls;
 import io.metastore.server.internal.net.tls.ServerTls;
 import io.metastore.server.internal.net.tls.TestCa;
 import io.metastore.server.internal.net.tls.TestCa.Issued;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
-import io.metastore.server.tls.AllowedNames;
-import io.metastore.server.tls.SelfSigned;
-import io.metastore.server.tls.TlsConfig;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
@@ -92,7 +92,8 @@ class PeerTlsTest {
                     new AllowedNames(hosts, commonNames, uris),
                     verifiesAddresses,
                     List.of(),
-                    VERSIONS);
+                    VERSIONS,
+                    false);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.metastore.server.internal.net.peer;
 
+import io.metastore.server.config.value.TlsConfig;
 import io.metastore.server.internal.net.tls.PeerClientTls;
-import io.metastore.server.tls.TlsConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 

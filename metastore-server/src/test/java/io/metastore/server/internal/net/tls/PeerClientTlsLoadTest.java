@@ -3,8 +3,8 @@ package io.metastore.server.internal.net.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.metastore.server.tls.AllowedNames;
-import io.metastore.server.tls.TlsConfig;
+import io.metastore.server.config.value.AllowedNames;
+import io.metastore.server.config.value.TlsConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,7 +37,8 @@ class PeerClientTlsLoadTest {
                 AllowedNames.ANY,
                 false,
                 List.of(),
-                List.of());
+                List.of(),
+                false);
 
         assertThatThrownBy(() -> PeerClientTls.load(missing))
                 .isInstanceOf(IOException.class)

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.metastore.internal.tls.SubjectAltNames;
-import io.metastore.server.tls.AllowedNames;
-import io.metastore.server.tls.CertificateFiles;
-import io.metastore.server.tls.TlsConfig;
+import io.metastore.server.config.value.AllowedNames;
+import io.metastore.server.config.value.CertificateFiles;
+import io.metastore.server.config.value.TlsConfig;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
@@ -134,7 +134,8 @@ class ProviderFallbackTest {
                 AllowedNames.ANY,
                 false,
                 List.of(),
-                List.of(version));
+                List.of(version),
+                false);
     }
 
     private static Outcome handshake(PeerClientTls clientTls, ServerTls serverTls) throws Exception {

@@ -1,6 +1,6 @@
 package io.metastore.server.internal.net.tls;
 
-import io.metastore.server.tls.CertificateFiles;
+import io.metastore.server.config.value.CertificateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;

@@ -3,11 +3,11 @@ package io.metastore.server.internal.net.transport;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.config.value.AllowedNames;
+import io.metastore.server.config.value.SelfSigned;
+import io.metastore.server.config.value.TlsConfig;
 import io.metastore.server.internal.net.tls.ServerTls;
 import io.metastore.server.internal.net.tls.TestCa;
-import io.metastore.server.tls.AllowedNames;
-import io.metastore.server.tls.SelfSigned;
-import io.metastore.server.tls.TlsConfig;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -213,10 +213,11 @@ class ProtocolDetectorTest {
                 ca.certificate(),
                 true,
                 null,
-                new AllowedNames(List.of(), List.of()),
+                new AllowedNames(List.of(), List.of(), List.of()),
                 false,
                 List.of(),
-                List.of("TLSv1.3"));
+                List.of("TLSv1.3"),
+                false);
         ServerTls tls = ServerTls.load(mutual, Runnable::run);
         ProtocolDetector.Offer offer = new ProtocolDetector.Offer(true, tls, http, new RejectedConnections("client"));
         EmbeddedChannel connection = new EmbeddedChannel(new ClosesLater(), new ProtocolDetector(offer, null));

@@ -4,7 +4,7 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.engine.internal.StateExcerpt;
+import io.metastore.storage.engine.StateExcerpt;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.Revision;
 import java.lang.invoke.MethodHandles;

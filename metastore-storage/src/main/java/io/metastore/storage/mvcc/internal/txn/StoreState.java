@@ -4,7 +4,7 @@ import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.engine.internal.StateExcerpt;
+import io.metastore.storage.engine.StateExcerpt;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
 import io.metastore.storage.mvcc.internal.cache.InlineValues;

@@ -2,7 +2,7 @@ package io.metastore.server.internal.features.diagnostics.stats;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
-import io.metastore.server.internal.base.json.JsonText;
+import io.metastore.internal.json.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.metastore.server.internal.services.grpc.auth;
 
 import io.metastore.api.rpc.User;
+import io.metastore.storage.auth.AuthFeed;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
-import io.metastore.storage.auth.internal.AuthFeed;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -80,7 +80,8 @@ final class BackedUpStore implements AutoCloseable {
         this.data = data;
         sequence = history << 32;
         directory = new MemberDirectory(BackupStorage.directory(root), "m/1", data, SpaceGuard.of());
-        config = new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1));
+        config =
+                new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1), Optional.empty());
     }
 
     void startBackup() {

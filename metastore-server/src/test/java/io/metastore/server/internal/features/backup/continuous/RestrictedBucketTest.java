@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
@@ -94,7 +95,8 @@ class RestrictedBucketTest {
     @CsvSource({"PUT,snapshot_failing", "DELETE,prune_failing"})
     void reportsARefusedOperationUntilItSucceeds(String method, String gauge) throws IOException {
         s3.refusesOverwrites = true;
-        store.config = new BackupConfig(scratch, Duration.ofMillis(50), Duration.ofMillis(100), Duration.ofMillis(100));
+        store.config = new BackupConfig(
+                scratch, Duration.ofMillis(50), Duration.ofMillis(100), Duration.ofMillis(100), Optional.empty());
         start();
         store.putEach("a");
         s3.rule = (exchange, key) -> exchange.getRequestMethod().equals(method) && key.endsWith(".db") ? 403 : 0;
@@ -147,7 +149,8 @@ class RestrictedBucketTest {
     void replacedIncrementCausesANewSnapshotWhereConditionsAreRejected(int laterRestarts, boolean whileStopped)
             throws IOException {
         s3.rule = (exchange, key) -> exchange.getRequestHeaders().containsKey("If-None-Match") ? 501 : 0;
-        store.config = new BackupConfig(scratch, Duration.ofMillis(50), Duration.ofDays(1), Duration.ofDays(7));
+        store.config = new BackupConfig(
+                scratch, Duration.ofMillis(50), Duration.ofDays(1), Duration.ofDays(7), Optional.empty());
         start();
         store.putEach("a");
         store.stopBackup();

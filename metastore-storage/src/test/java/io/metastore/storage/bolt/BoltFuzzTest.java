@@ -96,6 +96,28 @@ class BoltFuzzTest {
         assertThatThrownBy(() -> BoltFixture.read(file)).hasMessageContaining("elements overlap");
     }
 
+    @Test
+    void freelistContinuesOnItsOverflowPages() throws IOException {
+        Path file = largeFile(edits(BoltFormat.HEADER_BYTES + 32, 100, PAGE + BoltFormat.HEADER_BYTES + 32, 100));
+        ByteBuffer list = littleEndian(new byte[2 * PAGE])
+                .putLong(100)
+                .putShort((short) BoltFormat.FREELIST)
+                .putShort((short) 600)
+                .putInt(1);
+        for (int i = 0; i < 600; i++) {
+            list.putLong(1000 + i);
+        }
+        try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
+            out.seek(100 * PAGE);
+            out.write(list.array());
+            assertThat(BoltFixture.read(file)).isEqualTo(BoltFixture.read(SMALL));
+
+            out.seek(100 * PAGE);
+            out.write(list.putLong(list.position() - Long.BYTES, ROOT / PAGE).array());
+            assertThatThrownBy(() -> BoltFixture.read(file)).hasMessageContaining("reachable freed");
+        }
+    }
+
     /** Pairs of an offset and the number to write there. */
     private static byte[] edits(int... numbers) {
         ByteBuffer bytes = ByteBuffer.allocate(numbers.length * Integer.BYTES);
@@ -106,14 +128,15 @@ class BoltFuzzTest {
     /** A sparse file of 1 GiB, which stands for a large snapshot. */
     private static Path largeFile(byte[] edits) throws IOException {
         ByteBuffer bytes = littleEndian(SMALL.clone());
-        for (int meta : List.of(BoltFormat.HEADER_BYTES, PAGE + BoltFormat.HEADER_BYTES)) {
-            bytes.putLong(meta + 40, PAGES);
+        List<Integer> metas = List.of(BoltFormat.HEADER_BYTES, PAGE + BoltFormat.HEADER_BYTES);
+        metas.forEach(meta -> bytes.putLong(meta + 40, PAGES));
+        for (ByteBuffer in = ByteBuffer.wrap(edits); in.remaining() >= 2 * Integer.BYTES; ) {
+            bytes.putInt(Math.floorMod(in.getInt(), SMALL.length - Integer.BYTES), in.getInt());
+        }
+        for (int meta : metas) {
             bytes.putLong(
                     meta + BoltFormat.CHECKED_META_BYTES,
                     BoltFormat.fnv(bytes.array(), meta, BoltFormat.CHECKED_META_BYTES));
-        }
-        for (ByteBuffer in = ByteBuffer.wrap(edits); in.remaining() >= 2 * Integer.BYTES; ) {
-            bytes.putInt(Math.floorMod(in.getInt(), SMALL.length - Integer.BYTES), in.getInt());
         }
         Path file = Files.write(directory.resolve("snapshot.db"), bytes.array());
         try (RandomAccessFile sparse = new RandomAccessFile(file.toFile(), "rw")) {

@@ -1,8 +1,5 @@
 package io.metastore.bench;
 
-import io.metastore.bench.compare.CompareCommand;
-import io.metastore.bench.compare.SmokeCommand;
-import io.metastore.bench.load.LoadCommand;
 import io.metastore.bench.production.CapacityCommand;
 import io.metastore.bench.production.CutoverCommand;
 import io.metastore.bench.production.PlotCommand;
@@ -11,6 +8,7 @@ import io.metastore.bench.production.StandbyImpactCommand;
 import io.metastore.bench.production.StandbyLagCommand;
 import io.metastore.bench.report.ReportCommand;
 import io.metastore.bench.scale.ScaleCommand;
+import io.metastore.bench.smoke.SmokeCommand;
 import io.metastore.bench.workload.WorkloadCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -27,9 +25,7 @@ import picocli.CommandLine.Command;
             CutoverCommand.class,
             StandbyLagCommand.class,
             StandbyImpactCommand.class,
-            LoadCommand.class,
             WorkloadCommand.class,
-            CompareCommand.class,
             SmokeCommand.class,
             ReportCommand.class,
             ScaleCommand.class

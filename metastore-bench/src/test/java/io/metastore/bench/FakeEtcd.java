@@ -5,12 +5,9 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.CompactionResponse;
 import io.metastore.api.rpc.Compare;
-import io.metastore.api.rpc.DefragmentRequest;
-import io.metastore.api.rpc.DefragmentResponse;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.DeleteRangeResponse;
 import io.metastore.api.rpc.Event;
@@ -21,27 +18,16 @@ import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
-import io.metastore.api.rpc.LeaseLeasesRequest;
-import io.metastore.api.rpc.LeaseLeasesResponse;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.LeaseRevokeResponse;
-import io.metastore.api.rpc.LeaseStatus;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.Member;
-import io.metastore.api.rpc.MemberAddRequest;
-import io.metastore.api.rpc.MemberAddResponse;
-import io.metastore.api.rpc.MemberRemoveRequest;
-import io.metastore.api.rpc.MemberRemoveResponse;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
-import io.metastore.api.rpc.RangeStreamResponse;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.ResponseOp;
-import io.metastore.api.rpc.SnapshotRequest;
-import io.metastore.api.rpc.SnapshotResponse;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.TxnRequest;
@@ -50,7 +36,6 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
-import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -58,10 +43,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -81,42 +64,29 @@ public final class FakeEtcd implements AutoCloseable {
     private record Watcher(StreamObserver<WatchResponse> out, WatchCreateRequest create) {}
 
     private final Server server;
-    private final FakeAuth auth = new FakeAuth();
     private final Set<Fault> faults = new HashSet<>();
     private final NavigableMap<ByteString, KeyValue> state =
             new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     private final List<Watcher> watchers = new ArrayList<>();
     private final Set<Long> leases = new HashSet<>();
-    private final Map<Long, String> members = new HashMap<>();
     private long revision = 1;
     private long puts;
     private long compacted;
 
     public FakeEtcd(Fault... faults) throws IOException {
-        this(0, null, null, faults);
+        this(0, faults);
     }
 
-    /** Serves TLS with the given PEM certificate and key. */
-    public FakeEtcd(File certificate, File key) throws IOException {
-        this(0, certificate, key);
-    }
-
-    private FakeEtcd(int port, @Nullable File certificate, @Nullable File key, Fault... faults) throws IOException {
+    private FakeEtcd(int port, Fault... faults) throws IOException {
         this.faults.addAll(List.of(faults));
-        NettyServerBuilder builder = NettyServerBuilder.forAddress(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+        server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
                 .directExecutor()
-                .intercept(auth)
-                .addService(auth)
                 .addService(new Kv())
                 .addService(new Watch())
                 .addService(new Lease())
-                .addService(new Cluster())
-                .addService(new Maintenance());
-        if (certificate != null) {
-            builder.useTransportSecurity(certificate, key);
-        }
-        server = builder.build().start();
+                .addService(new Maintenance())
+                .build()
+                .start();
     }
 
     /** Writes a script that runs the fake server in a separate JVM. */
@@ -139,15 +109,12 @@ public final class FakeEtcd implements AutoCloseable {
             System.out.println("fake etcd");
             return;
         }
-        String certificate = value(args, "--cert-file=");
-        String key = value(args, "--key-file=");
-        String scheme = certificate == null ? "http" : "https";
-        int port = Integer.parseInt(value(args, "--listen-client-urls=" + scheme + "://127.0.0.1:"));
+        int port = Integer.parseInt(value(args, "--listen-client-urls=http://127.0.0.1:"));
         Fault[] faults = Stream.of(args)
                 .filter(arg -> arg.startsWith("--fault="))
                 .map(arg -> Fault.valueOf(arg.substring("--fault=".length())))
                 .toArray(Fault[]::new);
-        try (FakeEtcd etcd = new FakeEtcd(port, file(certificate), file(key), faults)) {
+        try (FakeEtcd etcd = new FakeEtcd(port, faults)) {
             System.out.println("ready to serve client requests");
             etcd.server.awaitTermination();
         }
@@ -159,14 +126,6 @@ public final class FakeEtcd implements AutoCloseable {
                 .map(arg -> arg.substring(flag.length()))
                 .findFirst()
                 .orElse(null);
-    }
-
-    private static @Nullable File file(@Nullable String path) {
-        return path == null ? null : new File(path);
-    }
-
-    public FakeAuth auth() {
-        return auth;
     }
 
     public String endpoint() {
@@ -189,11 +148,6 @@ public final class FakeEtcd implements AutoCloseable {
     /** Returns the compact revision, or 0 before the first compaction. */
     public synchronized long compacted() {
         return compacted;
-    }
-
-    /** Returns the peer URLs of the added members by ID. */
-    public synchronized Map<Long, String> members() {
-        return Map.copyOf(members);
     }
 
     @Override
@@ -267,15 +221,7 @@ public final class FakeEtcd implements AutoCloseable {
 
     private boolean holds(Compare compare) {
         KeyValue kv = state.getOrDefault(compare.getKey(), KeyValue.getDefaultInstance());
-        return switch (compare.getTarget()) {
-            case VERSION ->
-                compare.getResult() == Compare.CompareResult.GREATER
-                        ? kv.getVersion() > compare.getVersion()
-                        : kv.getVersion() == compare.getVersion();
-            case MOD ->
-                compare.getResult() == Compare.CompareResult.EQUAL && kv.getModRevision() == compare.getModRevision();
-            default -> throw new IllegalArgumentException(compare.toString());
-        };
+        return kv.getVersion() == compare.getVersion();
     }
 
     private TxnResponse txn(TxnRequest request) {
@@ -302,7 +248,7 @@ public final class FakeEtcd implements AutoCloseable {
         out.onCompleted();
     }
 
-    /** Every fake reports itself as the leader. Its snapshot streams one value per message. */
+    /** Every fake reports itself as the leader.  */
     private final class Maintenance extends MaintenanceGrpc.MaintenanceImplBase {
         @Override
         public void status(StatusRequest request, StreamObserver<StatusResponse> out) {
@@ -313,22 +259,6 @@ public final class FakeEtcd implements AutoCloseable {
                             .setLeader(1)
                             .build());
         }
-
-        @Override
-        public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> out) {
-            synchronized (FakeEtcd.this) {
-                state.values()
-                        .forEach(kv -> out.onNext(SnapshotResponse.newBuilder()
-                                .setBlob(kv.getValue())
-                                .build()));
-                out.onCompleted();
-            }
-        }
-
-        @Override
-        public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> out) {
-            respond(out, DefragmentResponse.getDefaultInstance());
-        }
     }
 
     private final class Kv extends KVGrpc.KVImplBase {
@@ -336,25 +266,6 @@ public final class FakeEtcd implements AutoCloseable {
         public void range(RangeRequest request, StreamObserver<RangeResponse> out) {
             synchronized (FakeEtcd.this) {
                 respond(out, FakeEtcd.this.range(request));
-            }
-        }
-
-        @Override
-        public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> out) {
-            synchronized (FakeEtcd.this) {
-                RangeResponse whole = FakeEtcd.this.range(request);
-                for (KeyValue kv : whole.getKvsList()) {
-                    out.onNext(RangeStreamResponse.newBuilder()
-                            .setRangeResponse(RangeResponse.newBuilder().addKvs(kv))
-                            .build());
-                }
-                respond(
-                        out,
-                        RangeStreamResponse.newBuilder()
-                                .setRangeResponse(RangeResponse.newBuilder()
-                                        .setHeader(header())
-                                        .setCount(whole.getCount()))
-                                .build());
             }
         }
 
@@ -463,16 +374,6 @@ public final class FakeEtcd implements AutoCloseable {
         }
 
         @Override
-        public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> out) {
-            synchronized (FakeEtcd.this) {
-                LeaseLeasesResponse.Builder reply =
-                        LeaseLeasesResponse.newBuilder().setHeader(header());
-                leases.forEach(id -> reply.addLeases(LeaseStatus.newBuilder().setID(id)));
-                respond(out, reply.build());
-            }
-        }
-
-        @Override
         public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> out) {
             return new Incoming<>(out) {
                 @Override
@@ -486,32 +387,6 @@ public final class FakeEtcd implements AutoCloseable {
                     }
                 }
             };
-        }
-    }
-
-    private final class Cluster extends ClusterGrpc.ClusterImplBase {
-        @Override
-        public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> out) {
-            synchronized (FakeEtcd.this) {
-                long id = -5 - members.size();
-                members.put(id, request.getPeerURLs(0));
-                respond(
-                        out,
-                        MemberAddResponse.newBuilder()
-                                .setHeader(header())
-                                .setMember(Member.newBuilder().setID(id).addPeerURLs(request.getPeerURLs(0)))
-                                .build());
-            }
-        }
-
-        @Override
-        public void memberRemove(MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> out) {
-            synchronized (FakeEtcd.this) {
-                members.remove(request.getID());
-                respond(
-                        out,
-                        MemberRemoveResponse.newBuilder().setHeader(header()).build());
-            }
         }
     }
 

@@ -9,37 +9,20 @@ public sealed interface Request {
     /** A lease of 0 means none. */
     record Put(byte[] key, byte[] value, long lease) implements Request {}
 
-    /** A limit of 0 means no limit, and a revision of 0 means the current one. */
-    record Range(byte[] key, byte[] end, int limit, long revision, RangeOption option) implements Request {
+    /** A limit of 0 means no limit. */
+    record Range(byte[] key, byte[] end, int limit, boolean keysOnly) implements Request {
         public Range from(byte[] newKey) {
-            return new Range(newKey, end, limit, revision, option);
+            return new Range(newKey, end, limit, keysOnly);
         }
 
         public Range withLimit(int newLimit) {
-            return new Range(key, end, newLimit, revision, option);
+            return new Range(key, end, newLimit, keysOnly);
         }
 
-        public Range atRevision(long newRevision) {
-            return new Range(key, end, limit, newRevision, option);
-        }
-
-        public Range with(RangeOption newOption) {
-            return new Range(key, end, limit, revision, newOption);
+        public Range withKeysOnly() {
+            return new Range(key, end, limit, true);
         }
     }
-
-    /** The options of a range request that the scenarios use. */
-    enum RangeOption {
-        NONE,
-        SERIALIZABLE,
-        KEYS_ONLY,
-        COUNT_ONLY,
-        SORT_BY_KEY,
-        SORT_BY_MOD_DESCENDING
-    }
-
-    /** Streams all keys and values of a range. */
-    record RangeStream(byte[] key, byte[] end) implements Request {}
 
     /** Deletes a key or a range. */
     record Delete(byte[] key, byte[] end) implements Request {}
@@ -47,15 +30,8 @@ public sealed interface Request {
     /** The branches hold puts, ranges and deletes. */
     record Txn(List<Compare> compares, List<Request> success, List<Request> failure) implements Request {}
 
-    /** A transaction guard on a key or on every key of a range. */
-    record Compare(byte[] key, byte[] end, Condition condition, long operand) {}
-
-    /** The target and operator of a {@link Compare}. */
-    enum Condition {
-        VERSION_EQUALS,
-        VERSION_GREATER,
-        MOD_EQUALS
-    }
+    /** A transaction guard that holds if the key has this version. */
+    record Compare(byte[] key, long version) {}
 
     /** A physical compaction responds only after the old revisions are removed. */
     record Compact(long revision, boolean physical) implements Request {}
@@ -69,12 +45,6 @@ public sealed interface Request {
     /** Renews a lease on the caller's keep-alive stream. */
     record KeepAlive(long id) implements Request {}
 
-    /** Acquires a lock through the Lock service. */
-    record Lock(byte[] name, long lease) implements Request {}
-
-    /** Creates a watcher, waits for the given number of events and cancels it. */
-    record Replay(WatchSpec watch, int events) implements Request {}
-
     /** Any other RPC, with its gRPC path and encoded message. */
     record Raw(String path, byte[] message) implements Request {}
 
@@ -87,7 +57,7 @@ public sealed interface Request {
     }
 
     static Range range(byte[] key, byte[] end) {
-        return new Range(key, end, 0, 0, RangeOption.NONE);
+        return new Range(key, end, 0, false);
     }
 
     static Range prefix(byte[] prefix) {
@@ -103,16 +73,9 @@ public sealed interface Request {
         return new Txn(List.of(), operations, List.of());
     }
 
-    /** Returns a transaction that puts the key if the condition holds and reads it otherwise. */
-    static Txn putIf(byte[] key, byte[] value, Condition condition, long operand) {
-        return new Txn(
-                List.of(new Compare(key, new byte[0], condition, operand)),
-                List.of(put(key, value)),
-                List.of(get(key)));
-    }
-
+    /** Returns a transaction that puts the key if it is absent, and reads it otherwise. */
     static Txn createIfAbsent(byte[] key, byte[] value) {
-        return putIf(key, value, Condition.VERSION_EQUALS, 0);
+        return new Txn(List.of(new Compare(key, 0)), List.of(put(key, value)), List.of(get(key)));
     }
 
     /** Returns the range end for a UTF-8 prefix. */

@@ -20,7 +20,7 @@ public final class Response {
     public long leaseId;
     public long ttl;
 
-    /** The key of an acquired lock, or the encoded response to a {@link Request.Raw}. */
+    /** The encoded response to a {@link Request.Raw}. */
     public byte[] payload = EMPTY;
 
     /** The encoded size and the number of messages; 0 if the client does not expose them. */

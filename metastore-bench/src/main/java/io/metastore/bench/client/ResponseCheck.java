@@ -16,7 +16,7 @@ public interface ResponseCheck {
     String problem(Response response);
 
     /**
-     * Receives each returned key-value in order; for an event, the previous key-value comes first. May run outside the
+     * Receives each returned key-value in order. May run outside the
      * serial context, so it must touch only the state of its own call.
      */
     default void onKeyValue(KeyValueView kv) {}

@@ -8,9 +8,8 @@ import java.util.stream.IntStream;
  * The cluster flags of one member.
  *
  * @param initialCluster all members, including this one
- * @param joins whether it joins an existing cluster
  */
-public record MemberConfig(String name, Ports ports, String initialCluster, boolean joins) {
+public record MemberConfig(String name, Ports ports, String initialCluster) {
 
     /** Configures the initial members of a cluster. */
     static List<MemberConfig> initialMembers(List<Ports> all) {
@@ -18,15 +17,7 @@ public record MemberConfig(String name, Ports ports, String initialCluster, bool
                 .mapToObj(i -> "m" + (i + 1) + "=" + all.get(i).peerUrl())
                 .collect(Collectors.joining(","));
         return IntStream.range(0, all.size())
-                .mapToObj(i -> new MemberConfig("m" + (i + 1), all.get(i), initialCluster, false))
+                .mapToObj(i -> new MemberConfig("m" + (i + 1), all.get(i), initialCluster))
                 .toList();
-    }
-
-    /** Configures a member that joins an existing cluster. */
-    static MemberConfig joining(List<MemberConfig> members, String name, Ports ports) {
-        String others = members.stream()
-                .map(member -> member.name() + "=" + member.ports().peerUrl())
-                .collect(Collectors.joining(","));
-        return new MemberConfig(name, ports, others + "," + name + "=" + ports.peerUrl(), true);
     }
 }

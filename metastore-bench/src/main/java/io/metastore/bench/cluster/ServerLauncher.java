@@ -42,7 +42,7 @@ public final class ServerLauncher implements AutoCloseable {
         this.connections = connections;
         this.programs = List.copyOf(programs);
         Files.createDirectories(workDir);
-        dir = Files.createTempDirectory(workDir.toAbsolutePath(), "compare-");
+        dir = Files.createTempDirectory(workDir.toAbsolutePath(), "servers-");
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
@@ -79,14 +79,8 @@ public final class ServerLauncher implements AutoCloseable {
         return server;
     }
 
-    /** Chooses the name and ports of a new member. Add it to the cluster before starting it. */
-    public MemberConfig configureNewMember(List<ServerProcess> cluster) {
-        return MemberConfig.joining(
-                cluster.stream().map(ServerProcess::config).toList(), "late" + started, Ports.free());
-    }
-
-    /** Starts a member in a new directory, without waiting for {@link ServerProcess#isReady}. */
-    public ServerProcess startNewMember(ServerProgram program, MemberConfig config) {
+    /** Starts a member in a new directory, without waiting until it is ready. */
+    private ServerProcess startNewMember(ServerProgram program, MemberConfig config) {
         return launch(program, dir.resolve(program.name() + "-" + started++), config);
     }
 
@@ -110,36 +104,12 @@ public final class ServerLauncher implements AutoCloseable {
         }
     }
 
-    /** Simulates a crash. The server can be {@linkplain #restart restarted}. */
-    public void kill(ServerProcess server) {
-        server.kill();
-        stop(server);
-    }
-
     public Loads loads(ServerProcess server, KeySpace keys, int valueBytes) {
         return loads(server, connections, keys, valueBytes);
     }
 
     public Loads loads(ServerProcess server, int connections, KeySpace keys, int valueBytes) {
-        return new Loads(target(List.of(server), List.of(server)).withConnections(connections), keys, valueBytes);
-    }
-
-    /** Returns loads that call the addressed members and sample the CPU and memory of all members. */
-    public Loads loads(List<ServerProcess> cluster, List<ServerProcess> addressed, KeySpace keys, int valueBytes) {
-        return new Loads(target(cluster, addressed), keys, valueBytes);
-    }
-
-    public Loads leaderLoads(List<ServerProcess> cluster, KeySpace keys, int valueBytes) {
-        return loads(cluster, List.of(leaderOf(cluster)), keys, valueBytes);
-    }
-
-    private LoadTarget target(List<ServerProcess> sampled, List<ServerProcess> addressed) {
-        return new LoadTarget(
-                client,
-                addressed.stream().map(ServerProcess::endpoint).toList(),
-                connections,
-                sampled.stream().map(ServerProcess::pid).toList(),
-                addressed.get(0).program().access());
+        return new Loads(LoadTarget.of(client, server.endpoint(), connections, server.pid()), keys, valueBytes);
     }
 
     /** Returns the member that reports itself as leader. */
@@ -158,7 +128,7 @@ public final class ServerLauncher implements AutoCloseable {
 
     private boolean isLeader(ServerProcess member) {
         try {
-            return new Driver(target(List.of(), List.of(member)).withConnections(1))
+            return new Driver(LoadTarget.of(client, member.endpoint(), 1, 0))
                     .admin(STATUS_TIMEOUT)
                     .isLeader();
         } catch (IllegalStateException e) {
@@ -207,7 +177,7 @@ public final class ServerLauncher implements AutoCloseable {
     public void checkOpen() {
         synchronized (running) {
             if (closing) {
-                throw new IllegalStateException("the comparison is being stopped");
+                throw new IllegalStateException("the measurement is being stopped");
             }
         }
     }

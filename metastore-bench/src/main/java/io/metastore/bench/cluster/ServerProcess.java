@@ -1,7 +1,6 @@
 package io.metastore.bench.cluster;
 
 import io.metastore.bench.client.http2.Endpoint;
-import io.metastore.bench.measure.DirectorySize;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,7 +45,7 @@ public final class ServerProcess implements AutoCloseable {
         endpoint = new Endpoint("127.0.0.1", config.ports().client());
         String peer = config.ports().peerUrl();
 
-        String url = (program.access().tls() == null ? "http://" : "https://") + endpoint;
+        String url = "http://" + endpoint;
 
         List<String> command = new ArrayList<>(List.of(
                 program.binary().toString(),
@@ -58,9 +57,6 @@ public final class ServerProcess implements AutoCloseable {
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=" + config.initialCluster(),
                 "--quota-backend-bytes=" + quotaBytes));
-        if (config.joins()) {
-            command.add("--initial-cluster-state=existing");
-        }
 
         command.addAll(program.extraArguments());
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
@@ -105,10 +101,6 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    public boolean isReady() {
-        return readyNanos != 0;
-    }
-
     public boolean isAlive() {
         return process.isAlive();
     }
@@ -139,11 +131,6 @@ public final class ServerProcess implements AutoCloseable {
 
     MemberConfig config() {
         return config;
-    }
-
-    /** The size of the data directory, counting hard links once. */
-    public long dataBytes() {
-        return DirectorySize.of(dir.resolve("data"));
     }
 
     public Endpoint endpoint() {

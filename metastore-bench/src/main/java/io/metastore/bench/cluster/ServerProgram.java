@@ -1,6 +1,5 @@
 package io.metastore.bench.cluster;
 
-import io.metastore.bench.client.http2.Access;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,10 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name its name in reports
  * @param environment additional environment variables
- * @param access the client settings, which select TLS or plaintext
  */
-public record ServerProgram(
-        String name, Path binary, List<String> extraArguments, Map<String, String> environment, Access access) {
+public record ServerProgram(String name, Path binary, List<String> extraArguments, Map<String, String> environment) {
     /** The paths of the built server, relative to the project root and to a module. */
     public static final List<Path> BUILT = List.of(
             Path.of("metastore-server", "target", "metastore", "bin", "metastore"),
@@ -41,28 +38,21 @@ public record ServerProgram(
     }
 
     public ServerProgram(String name, Path binary, List<String> extraArguments) {
-        this(name, binary, extraArguments, Map.of(), Access.PLAIN);
+        this(name, binary, extraArguments, Map.of());
     }
 
     /** Enables GC logging for both Go and Java; see {@link GcLog}. */
     public ServerProgram withGcLogging() {
         String javaOptions = System.getenv().getOrDefault(JAVA_OPTIONS, "") + " -Xlog:gc";
         Map<String, String> logging = Map.of("GODEBUG", "gctrace=1", JAVA_OPTIONS, javaOptions.trim());
-        return new ServerProgram(name, binary, extraArguments, logging, access);
+        return new ServerProgram(name, binary, extraArguments, logging);
     }
 
     /** Adds arguments. */
     public ServerProgram with(String... arguments) {
         List<String> all = new ArrayList<>(extraArguments);
         all.addAll(List.of(arguments));
-        return new ServerProgram(name, binary, all, environment, access);
-    }
-
-    /** Enables TLS for clients. */
-    public ServerProgram over(ServerCertificate tls) {
-        List<String> all = new ArrayList<>(List.of("--cert-file=" + tls.certificate(), "--key-file=" + tls.key()));
-        all.addAll(extraArguments);
-        return new ServerProgram(name, binary, all, environment, Access.trusting(tls.certificate()));
+        return new ServerProgram(name, binary, all, environment);
     }
 
     /** Uses the given executable, or {@linkplain #find searches} for one if it is null. */

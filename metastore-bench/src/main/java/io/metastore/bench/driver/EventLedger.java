@@ -6,7 +6,6 @@ import io.metastore.bench.measure.Latency;
 import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
 import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Matches watch events to the puts that caused them, by a sequence number at the start of the value. Written in the
@@ -64,7 +63,7 @@ public final class EventLedger implements Watchers.EventCheck {
     }
 
     @Override
-    public boolean accept(KeyValueView kv, @Nullable KeyValueView previous, long nowNanos) {
+    public boolean accept(KeyValueView kv, long nowNanos) {
         return event(kv.valuePrefix(), nowNanos);
     }
 

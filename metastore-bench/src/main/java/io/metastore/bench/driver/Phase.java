@@ -19,13 +19,7 @@ public record Phase(
 
     /** Summarizes the run. Each failure counts as one error. */
     public LoadResult toResult(ProcessUsage.Memory serverMemory) {
-        return LoadResult.of(
-                        name,
-                        recorder.operationLatency(),
-                        recorder.responseBytes(),
-                        recorder.errors(),
-                        cpu,
-                        serverMemory)
+        return LoadResult.of(name, recorder.operationLatency(), recorder.errors(), cpu, serverMemory)
                 .withFailures(failures);
     }
 }

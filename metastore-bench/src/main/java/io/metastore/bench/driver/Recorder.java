@@ -1,7 +1,6 @@
 package io.metastore.bench.driver;
 
 import io.metastore.bench.client.CallKind;
-import io.metastore.bench.client.Response;
 import io.metastore.bench.measure.Latency;
 import java.util.EnumMap;
 import java.util.Map;
@@ -14,26 +13,14 @@ public final class Recorder {
     private final Histogram interval = Latency.newHistogram();
     private final Map<CallKind, Histogram> calls = new EnumMap<>(CallKind.class);
     private final Errors errors = new Errors();
-    private long responseBytes;
-    private long messages;
-    private long lastSuccessNanos;
-    private long longestGapNanos;
 
-    void start(long nowNanos) {
-        lastSuccessNanos = nowNanos;
-    }
-
-    void call(CallKind kind, long nanos, Response response) {
+    void call(CallKind kind, long nanos) {
         Latency.record(calls.computeIfAbsent(kind, unused -> Latency.newHistogram()), nanos);
-        responseBytes += response.bytes;
-        messages += response.messages;
     }
 
     void operation(long startNanos, long nowNanos) {
         Latency.record(operations, nowNanos - startNanos);
         Latency.record(interval, nowNanos - startNanos);
-        longestGapNanos = Math.max(longestGapNanos, nowNanos - lastSuccessNanos);
-        lastSuccessNanos = nowNanos;
     }
 
     /** Returns the latency of the operations that completed since the previous call. */
@@ -63,19 +50,6 @@ public final class Recorder {
     /** Returns the number of successful calls, including those of operations that failed later. */
     public long calls() {
         return calls.values().stream().mapToLong(Histogram::getTotalCount).sum();
-    }
-
-    public long responseBytes() {
-        return responseBytes;
-    }
-
-    public long messages() {
-        return messages;
-    }
-
-    /** Returns the longest wait for the next successful operation. */
-    public long longestGapNanos() {
-        return longestGapNanos;
     }
 
     public Errors errors() {

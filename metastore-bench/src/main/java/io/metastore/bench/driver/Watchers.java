@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /** Open watchers. Verifies that each sees puts in revision order, and waits for outstanding events. */
 public final class Watchers implements AutoCloseable {
@@ -17,7 +16,7 @@ public final class Watchers implements AutoCloseable {
     @FunctionalInterface
     public interface EventCheck {
         /** Returns false if the event is not one that was expected. */
-        boolean accept(KeyValueView kv, @Nullable KeyValueView previous, long nowNanos);
+        boolean accept(KeyValueView kv, long nowNanos);
     }
 
     /** Event counters. Written in the client's serial context; read them after {@link Watchers#close}. */
@@ -26,8 +25,6 @@ public final class Watchers implements AutoCloseable {
         public long repeated;
         public long outOfOrder;
         public long unexpected;
-        public long responses;
-        public long bytes;
     }
 
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -111,7 +108,7 @@ public final class Watchers implements AutoCloseable {
         }
 
         @Override
-        public void onEvent(int watcher, boolean put, KeyValueView kv, @Nullable KeyValueView previous, long nowNanos) {
+        public void onEvent(int watcher, boolean put, KeyValueView kv, long nowNanos) {
             if (!put || watcher == UNKNOWN_WATCHER) {
                 counts.unexpected++;
             } else if (kv.modRevision() == lastRevision[watcher]) {
@@ -121,14 +118,8 @@ public final class Watchers implements AutoCloseable {
             } else {
                 lastRevision[watcher] = kv.modRevision();
                 counts.events++;
-                counts.unexpected += check.accept(kv, previous, nowNanos) ? 0 : 1;
+                counts.unexpected += check.accept(kv, nowNanos) ? 0 : 1;
             }
-        }
-
-        @Override
-        public void onBatchEnd(int bytes) {
-            counts.responses++;
-            counts.bytes += bytes;
         }
 
         @Override

@@ -54,7 +54,7 @@ final class Worker implements Caller.Callback {
             onError(Errors.WRONG_RESPONSE, problem);
             return;
         }
-        pool.recorder().call(CallKind.of(call.request()), nowNanos - callNanos, response);
+        pool.recorder().call(CallKind.of(call.request()), nowNanos - callNanos);
         Call next = call.next().after(response);
         if (next == null) {
             pool.recorder().operation(operationNanos, nowNanos);

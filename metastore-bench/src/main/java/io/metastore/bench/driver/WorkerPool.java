@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +20,8 @@ public final class WorkerPool {
     /** The time allowed after the planned end for operations that are in flight or overdue. */
     private static final Duration GRACE = Duration.ofSeconds(60);
 
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
     private final LoadTarget target;
     private final EtcdClient client;
     private final Plan plan;
@@ -28,8 +29,6 @@ public final class WorkerPool {
     private final CountDownLatch activeWorkers;
     private final Recorder recorder = new Recorder();
     private @Nullable Progress progress;
-    private BooleanSupplier condition = () -> true;
-    private Duration pollInterval = Duration.ofMillis(200);
     private @Nullable Runnable drain;
     private boolean stopped;
     private boolean finished;
@@ -50,13 +49,6 @@ public final class WorkerPool {
     /** Shows progress and records a timeline. */
     public WorkerPool showing(Progress display) {
         progress = display;
-        return this;
-    }
-
-    /** Polls the condition on the thread that controls the run, and starts no more operations once it is false. */
-    public WorkerPool whileTrue(BooleanSupplier keepGoing, Duration interval) {
-        condition = keepGoing;
-        pollInterval = interval;
         return this;
     }
 
@@ -125,14 +117,11 @@ public final class WorkerPool {
         long deadline = System.nanoTime() + timeout.toNanos();
         try {
             while (!activeWorkers.await(
-                    Math.min(deadline - System.nanoTime(), pollInterval.toNanos()), TimeUnit.NANOSECONDS)) {
+                    Math.min(deadline - System.nanoTime(), POLL_INTERVAL.toNanos()), TimeUnit.NANOSECONDS)) {
                 if (deadline - System.nanoTime() <= 0) {
                     return false;
                 }
-                if (!condition.getAsBoolean()) {
-                    condition = () -> true;
-                    return false;
-                }
+
                 if (progress != null) {
                     progress.update(client.call(recorder::operations));
                     timeline.update();
@@ -147,7 +136,7 @@ public final class WorkerPool {
 
     private void start(List<Caller> callers, List<Script> scripts) {
         startNanos = System.nanoTime();
-        recorder.start(startNanos);
+
         pace.start(startNanos);
         for (int i = 0; i < plan.workers(); i++) {
             free(new Worker(this, callers.get(i), scripts.get(i)), startNanos);

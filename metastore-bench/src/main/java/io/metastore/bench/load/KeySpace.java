@@ -37,15 +37,6 @@ public final class KeySpace {
         return key;
     }
 
-    /** Returns the number that the digits of a key stand for. The result is arbitrary for a foreign key. */
-    public int numberOf(byte[] key) {
-        int number = 0;
-        for (int i = prefix.length; i < key.length; i++) {
-            number = number * 10 + key[i] - '0';
-        }
-        return number;
-    }
-
     /** Returns a request for every key with the prefix. */
     public Request.Range all() {
         return Request.prefix(prefix);

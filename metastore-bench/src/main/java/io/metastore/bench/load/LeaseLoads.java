@@ -33,15 +33,6 @@ public record LeaseLoads(Driver driver) {
         return grantAll(leases, timeout, () -> grantCall(ttlSeconds, id -> {}));
     }
 
-    /** Grants leases that all expire in the second after the given {@link System#nanoTime}. */
-    public LoadResult grantDueAt(long nanoTime, int leases, Duration timeout) {
-        return grantAll(leases, timeout, () -> grantCall(ttlSeconds(nanoTime - System.nanoTime()), id -> {}));
-    }
-
-    static long ttlSeconds(long remainingNanos) {
-        return Math.max(1, remainingNanos / 1_000_000_000 + 1);
-    }
-
     /** Grants leases, which is not measured, and renews them round-robin with one stream for each worker. */
     public LoadResult keepAlive(long ttlSeconds, int leases, Window window) {
         Queue<Long> ids = new ArrayDeque<>();

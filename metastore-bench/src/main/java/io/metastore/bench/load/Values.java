@@ -1,6 +1,5 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.client.KeyValueView;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
@@ -37,14 +36,10 @@ public final class Values {
         return of(ThreadLocalRandom.current().nextInt(), 0);
     }
 
-    /** Returns the value for one version of one key. It is reproducible, so that a read can be verified. */
+    /** Returns the value for one version of one key.  */
     public byte[] of(int key, long version) {
         int start = offset(key, version);
         return Arrays.copyOfRange(pool, start, start + valueBytes);
-    }
-
-    public boolean matches(KeyValueView kv, int key, long version) {
-        return kv.valueEquals(pool, offset(key, version), valueBytes);
     }
 
     /** Fibonacci hashing keeps the slices of neighbouring keys apart, so that they do not compress together. */

@@ -11,10 +11,8 @@ import io.metastore.bench.driver.Watchers;
 import io.metastore.bench.driver.Window;
 import io.metastore.bench.driver.WorkerPool;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -60,35 +58,24 @@ public record WatchLoad(int watchers, int prefixes, int streams, int valueBytes)
             LoadResult puts;
             try (open) {
                 puts = window.measure(plan -> {
-                    reader.run(() -> {
-                        ledger.resetLatencies();
-                        open.counts().bytes = 0;
-                    });
+                    reader.run(ledger::resetLatencies);
                     return new WorkerPool(target, writer, plan)
                             .draining(() -> open.awaitEvents(ledger::missing))
                             .measure("watch", scripts);
                 });
             }
-            return result(puts, ledger, open.counts()).withFailures(open.failures());
+            return result(puts, ledger).withFailures(open.failures());
         }
     }
 
-    private static LoadResult result(LoadResult puts, EventLedger ledger, Watchers.Counts counts) {
-        Map<String, Object> details = new LinkedHashMap<>();
-        details.put("puts_per_second", puts.perSecond());
-        details.put("put_p99_us", puts.latency().p99Micros());
-        details.put("events_delivered_percent", 100.0 * counts.events / Math.max(1, ledger.expected()));
-        details.put("events_out_of_order", counts.repeated + counts.outOfOrder);
-        details.put("events_per_response", (double) counts.events / Math.max(1, counts.responses));
+    private static LoadResult result(LoadResult puts, EventLedger ledger) {
         return new LoadResult(
                 puts.name(),
                 ledger.events(),
-                counts.bytes,
                 puts.errors(),
                 puts.errorTexts(),
                 ledger.sincePut(),
                 puts.cpu(),
-                puts.serverMemory(),
-                details);
+                puts.serverMemory());
     }
 }

@@ -1,4 +1,4 @@
-/** Scripts that repeat one kind of request, and the {@code load} command. */
+/** Scripts that repeat one kind of request. */
 @NullMarked
 package io.metastore.bench.load;
 

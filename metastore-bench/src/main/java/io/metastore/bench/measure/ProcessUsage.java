@@ -34,14 +34,6 @@ public final class ProcessUsage {
             return mebibytes(residentBytes);
         }
 
-        public double anonymousMebibytes() {
-            return mebibytes(anonymousBytes);
-        }
-
-        public double peakMebibytes() {
-            return mebibytes(peakBytes);
-        }
-
         private double mebibytes(long bytes) {
             return isKnown() ? bytes / 1048576.0 : Double.NaN;
         }

@@ -47,10 +47,6 @@ public record Samples(Map<String, Object> json) {
         return servers().stream().mapToInt(server -> array(server).size()).max().orElse(0);
     }
 
-    public void removeRound(int round) {
-        servers().forEach(server -> array(server).remove(round));
-    }
-
     public double sum(String server, String name) {
         return of(server).stream().mapToDouble(sample -> sample.number(name)).sum();
     }

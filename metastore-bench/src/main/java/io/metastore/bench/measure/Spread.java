@@ -3,7 +3,6 @@ package io.metastore.bench.measure;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Locale;
-import java.util.Map;
 
 /** The median, minimum and maximum of a sample. */
 public record Spread(double median, double min, double max) {
@@ -22,12 +21,6 @@ public record Spread(double median, double min, double max) {
 
     public static Spread of(Collection<Double> numbers) {
         return of(numbers.stream().mapToDouble(Double::doubleValue).toArray());
-    }
-
-    public void putInto(Map<String, Object> json, String name) {
-        json.put(name, median);
-        json.put(name + "_min", min);
-        json.put(name + "_max", max);
     }
 
     @Override

@@ -19,12 +19,12 @@ import java.util.Optional;
 final class Recording {
     static final String OURS = "metastore";
     static final String ETCD = "etcd";
-    /** Absent from older recordings, which did not repeat rows or empty the store between them. */
+    /** The time budget per row for further rounds. */
     static final String REPEAT_SECONDS = "repeat_seconds";
 
-    /** The number of runs that contributed rows. Absent from older recordings. */
+    /** The number of runs that contributed rows. */
     static final String PIECES = "pieces";
-    /** The number of rows that the resource figures cover. Absent from older recordings. */
+    /** The number of rows that the resource figures cover. */
     static final String RESOURCE_ROWS = "resource_rows";
 
     /** If etcd's fastest round of a row exceeds its slowest by more than this factor, the machine was disturbed. */

@@ -41,7 +41,7 @@ final class ReportRows {
     private final Path dir;
 
     ReportRows(List<ServerUnderTest> servers, int members, Path dir) {
-        this.rounds = Rounds.ofRunning(servers, true, members == 1 ? AFTER_RESUME : BETWEEN_CLUSTERS);
+        this.rounds = Rounds.ofRunning(servers, members == 1 ? AFTER_RESUME : BETWEEN_CLUSTERS);
         this.members = members;
         this.dir = dir;
     }

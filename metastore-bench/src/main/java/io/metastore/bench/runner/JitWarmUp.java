@@ -15,11 +15,7 @@ public final class JitWarmUp {
 
     /** Runs the load at least once, and stops at the first error or after the time limit. */
     public static void run(Duration limit, Supplier<LoadResult> load) {
-        run(Duration.ZERO, limit, load);
-    }
 
-    /** Also runs for a minimum time, because a server with a start-up cache compiles in waves with pauses between them. */
-    public static void run(Duration minimum, Duration limit, Supplier<LoadResult> load) {
         long start = System.nanoTime();
         boolean compiling;
         do {
@@ -29,7 +25,7 @@ public final class JitWarmUp {
             compiling = cpu.serverThreads().isEmpty()
                     || ProcessUsage.compilerNanos(cpu.serverThreads()) + clientCompilerNanos() - clientBefore
                             > IDLE_SHARE * cpu.nanos();
-        } while (System.nanoTime() - start < (compiling ? limit : minimum).toNanos());
+        } while (compiling && System.nanoTime() - start < limit.toNanos());
     }
 
     private static long clientCompilerNanos() {

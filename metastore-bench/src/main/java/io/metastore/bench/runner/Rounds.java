@@ -24,15 +24,13 @@ public record Rounds<S>(List<S> servers, Function<S, String> name, BiConsumer<S,
     }
 
     /**
-     * For servers that outlive the rounds.
+     * For servers that outlive the rounds. Suspends a server outside its turns, so that its deferred work, such as
+     * compaction and garbage collection, is charged to its own windows.
      *
-     * @param suspend whether to suspend a server outside its turns, so that its deferred work, such as compaction and
-     *     garbage collection, is charged to its own windows
      * @param settle the pause between resuming a server and starting the action
      */
-    public static Rounds<ServerUnderTest> ofRunning(List<ServerUnderTest> servers, boolean suspend, Duration settle) {
-        Consumer<ServerUnderTest> endTurn = suspend ? ServerUnderTest::freeze : server -> {};
-        servers.forEach(endTurn);
+    public static Rounds<ServerUnderTest> ofRunning(List<ServerUnderTest> servers, Duration settle) {
+        servers.forEach(ServerUnderTest::freeze);
         return new Rounds<>(servers, ServerUnderTest::name, (server, action) -> {
             server.thaw();
             Pause.millis(settle.toMillis());
@@ -41,13 +39,9 @@ public record Rounds<S>(List<S> servers, Function<S, String> name, BiConsumer<S,
             } catch (IllegalStateException e) {
                 throw new IllegalStateException(server.name() + ": " + e.getMessage(), e);
             } finally {
-                endTurn.accept(server);
+                server.freeze();
             }
         });
-    }
-
-    public Rounds<S> named(Function<S, String> newName) {
-        return new Rounds<>(servers, newName, turn);
     }
 
     public Samples measure(int count, BiConsumer<S, Sample> action) {

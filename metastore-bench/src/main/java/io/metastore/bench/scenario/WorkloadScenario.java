@@ -2,11 +2,11 @@ package io.metastore.bench.scenario;
 
 import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.driver.Driver;
-import io.metastore.bench.driver.LoadTarget;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.Loads;
 import io.metastore.bench.load.Values;
 import io.metastore.bench.workload.WorkloadRun;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -22,6 +22,7 @@ public record WorkloadScenario(String id, String arguments, int rounds) {
 
     static final String KEY_PREFIX_OPTION = "--key-prefix=" + KEY_ROOT;
 
+    private static final Duration ERASE_TIMEOUT = Duration.ofMinutes(30);
     private static final AtomicLong RUNS = new AtomicLong();
 
     /** Returns a single-round scenario that is named after its arguments. */
@@ -48,16 +49,7 @@ public record WorkloadScenario(String id, String arguments, int rounds) {
     /** Deletes the keys of earlier rows and compacts, because etcd's GC and compactions visit every key that it holds. */
     public static void erase(Driver driver) {
         Loads loads = new Loads(driver, new KeySpace(KEY_ROOT, 1), new Values(0));
-        loads.deletePrefix(50_000, Dataset.TIMEOUT).orThrow();
-        loads.ensureCompacted(Dataset.TIMEOUT);
-    }
-
-    /** Adapts the workload to {@code compare}. It keeps its own duration and concurrency. */
-    Scenario toScenario() {
-        Dataset dataset = Dataset.of(KEY_ROOT, 1, 0, loads -> erase(loads.driver()));
-        return Scenario.of("report/" + id, id, dataset, Timing.BULK, 1, (loads, window) -> {
-            LoadTarget target = loads.target();
-            return run(target.endpoint(), target.serverPids().get(0)).orThrow().summary(target.memory());
-        });
+        loads.deletePrefix(50_000, ERASE_TIMEOUT).orThrow();
+        loads.ensureCompacted(ERASE_TIMEOUT);
     }
 }

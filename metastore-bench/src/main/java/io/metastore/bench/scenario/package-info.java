@@ -1,4 +1,4 @@
-/** The scenario list: the data that each benchmark row needs, its requests and the responses that it expects. */
+/** The workloads that make up the report's rows, and the profiles that size them. */
 @NullMarked
 package io.metastore.bench.scenario;
 

@@ -72,7 +72,7 @@ public record WorkloadResult(
         Row row = rows.get(0);
         long count = row.latency().count();
         CpuSample.Use cpu = phase.cpu().withNanos((long) (count * 1e9 / row.perSecond()));
-        return LoadResult.of(id, row.latency(), phase.recorder().responseBytes(), errors, cpu, serverMemory);
+        return LoadResult.of(id, row.latency(), errors, cpu, serverMemory);
     }
 
     public Map<String, Object> toMap() {

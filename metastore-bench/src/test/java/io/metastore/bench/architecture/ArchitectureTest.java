@@ -13,7 +13,6 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.metastore.bench.client.Caller;
-import io.metastore.bench.client.http1.PostConnection;
 import io.metastore.bench.client.http2.Http2Connection;
 
 /** The package structure of this module. Load tests must work against any etcd, so only JMH may use the server. */
@@ -68,7 +67,7 @@ class ArchitectureTest {
             .layer("runner")
             .definedBy("..bench.runner")
             .layer("commands")
-            .definedBy("..bench.compare", "..bench.production", "..bench.report", "..bench.scale")
+            .definedBy("..bench.smoke", "..bench.production", "..bench.report", "..bench.scale")
             .whereLayer("commands")
             .mayNotBeAccessedByAnyLayer()
             .whereLayer("runner")
@@ -88,7 +87,7 @@ class ArchitectureTest {
             .resideOutsideOfPackages("..bench.client..", "..bench.driver")
             .should()
             .dependOnClassesThat()
-            .belongToAnyOf(Caller.class, Http2Connection.class, PostConnection.class);
+            .belongToAnyOf(Caller.class, Http2Connection.class);
 
     @ArchTest
     static final ArchRule onlyTheRunnerSuspendsServers = noClasses()
@@ -108,6 +107,6 @@ class ArchitectureTest {
                     "com.alipay.sofa..",
                     "org.rocksdb..",
                     "io.metastore.bench.load..",
-                    "io.metastore.bench.compare..",
+                    "io.metastore.bench.smoke..",
                     "io.metastore.bench.client..");
 }

@@ -76,20 +76,9 @@ class ServerProcessTest {
         String all = "m1=http://127.0.0.1:11,m2=http://127.0.0.1:12,m3=http://127.0.0.1:13";
         assertThat(members)
                 .containsExactly(
-                        new MemberConfig("m1", new Ports(1, 11), all, false),
-                        new MemberConfig("m2", new Ports(2, 12), all, false),
-                        new MemberConfig("m3", new Ports(3, 13), all, false));
-    }
-
-    @Test
-    void joiningMemberListsTheExistingMembers() {
-        List<MemberConfig> members = MemberConfig.initialMembers(List.of(new Ports(1, 11), new Ports(2, 12)));
-        assertThat(MemberConfig.joining(members, "late", new Ports(3, 13)))
-                .isEqualTo(new MemberConfig(
-                        "late",
-                        new Ports(3, 13),
-                        "m1=http://127.0.0.1:11,m2=http://127.0.0.1:12,late=http://127.0.0.1:13",
-                        true));
+                        new MemberConfig("m1", new Ports(1, 11), all),
+                        new MemberConfig("m2", new Ports(2, 12), all),
+                        new MemberConfig("m3", new Ports(3, 13), all));
     }
 
     @Test

@@ -20,8 +20,7 @@ class JitWarmUpTest {
         Map<String, Long> threads =
                 Map.of("C2 CompilerThre", Duration.ofMinutes(minutes).toNanos());
         CpuSample.Use cpu = new CpuSample.Use(Duration.ofHours(1).toNanos(), 0, 0, 0, threads);
-        return new LoadResult(
-                "get", 1, 0, 0, Map.of(), new Latency(1, 1, 1, 1, 1, 1), cpu, ProcessUsage.Memory.UNKNOWN, Map.of());
+        return new LoadResult("get", 1, 0, Map.of(), new Latency(1, 1, 1, 1, 1, 1), cpu, ProcessUsage.Memory.UNKNOWN);
     }
 
     @ParameterizedTest

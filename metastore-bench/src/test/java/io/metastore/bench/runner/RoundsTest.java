@@ -21,9 +21,6 @@ class RoundsTest {
         Samples samples = rounds.measure(1, (server, sample) -> count(sample));
         rounds.measure(samples, 2, (server, sample) -> count(sample));
         assertThat(samples.ratios("b", "a", sample -> sample.number("turn"))).containsExactly(2.0, 0.75, 1.2);
-
-        samples.removeRound(1);
-        assertThat(samples.ratios("b", "a", sample -> sample.number("turn"))).containsExactly(2.0, 1.2);
     }
 
     @Test

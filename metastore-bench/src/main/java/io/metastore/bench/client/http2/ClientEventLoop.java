@@ -1,9 +1,6 @@
 package io.metastore.bench.client.http2;
 
 import io.netty.bootstrap.Bootstrap;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandler;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.IoHandlerFactory;
@@ -13,7 +10,6 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -26,7 +22,7 @@ import java.util.concurrent.TimeoutException;
 /** The single event loop on which our own client's connections run. */
 public final class ClientEventLoop implements AutoCloseable {
     /** A flow-control window large enough that it never blocks the server. */
-    public static final int LARGE_WINDOW_BYTES = 1 << 30;
+    private static final int WINDOW_BYTES = 1 << 30;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -40,33 +36,15 @@ public final class ClientEventLoop implements AutoCloseable {
     }
 
     /** Opens a connection, and returns once the server's settings are known. */
-    public Http2Connection connect(Endpoint endpoint, Access access, int windowBytes) {
-        Http2Connection connection = new Http2Connection(endpoint.toString(), access, windowBytes);
-        return open(endpoint, access, connection, connection.ready());
-    }
-
-    /**
-     * Opens a connection and waits until its handler completes {@code ready}.
-     *
-     * @param ready completed exceptionally if the connection cannot be established
-     */
-    public <T> T open(Endpoint endpoint, Access access, ChannelHandler handler, CompletableFuture<T> ready) {
-        SslContext tls = access.tls();
+    public Http2Connection connect(Endpoint endpoint) {
+        Http2Connection connection = new Http2Connection(endpoint.toString(), WINDOW_BYTES);
+        CompletableFuture<Http2Connection> ready = connection.ready();
         var unused = new Bootstrap()
                 .group(loop)
                 .channel(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) TIMEOUT.toMillis())
-                .handler(new ChannelInitializer<>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        if (tls != null) {
-                            channel.pipeline()
-                                    .addLast(tls.newHandler(channel.alloc(), endpoint.host(), endpoint.port()));
-                        }
-                        channel.pipeline().addLast(handler);
-                    }
-                })
+                .handler(connection)
                 .connect(endpoint.host(), endpoint.port())
                 .addListener(connected -> {
                     if (!connected.isSuccess()) {

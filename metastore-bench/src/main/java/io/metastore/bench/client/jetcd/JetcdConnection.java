@@ -19,7 +19,6 @@ import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
 import io.grpc.Status;
 import io.metastore.bench.client.KeyValueView;
-import io.metastore.bench.client.ReplayListener;
 import io.metastore.bench.client.Request;
 import io.metastore.bench.client.Response;
 import io.metastore.bench.client.ResponseCheck;
@@ -38,7 +37,6 @@ final class JetcdConnection implements AutoCloseable {
 
     private final Client client;
     private final KV kv;
-    private final RangeStreamStub rangeStream;
 
     JetcdConnection(String host, int port) {
         // Two settings differ from jetcd's defaults: calls fail fast without a connection, and responses have no size
@@ -49,12 +47,11 @@ final class JetcdConnection implements AutoCloseable {
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .build();
         kv = client.getKVClient();
-        rangeStream = new RangeStreamStub(host, port);
     }
 
     Response call(Request request, ResponseCheck check) throws CallException, InterruptedException {
         try {
-            return request instanceof Request.Replay replay ? replay(replay, check) : execute(request, check);
+            return execute(request, check);
         } catch (RuntimeException e) {
             throw new CallException(e);
         }
@@ -91,34 +88,16 @@ final class JetcdConnection implements AutoCloseable {
                     await(client.getLeaseClient().grant(grant.ttlSeconds())).getID();
         } else if (request instanceof Request.Revoke revoke) {
             await(client.getLeaseClient().revoke(revoke.id()));
-        } else if (request instanceof Request.Lock lock) {
-            response.payload = await(client.getLockClient().lock(bytes(lock.name()), lock.lease()))
-                    .getKey()
-                    .getBytes();
-        } else if (request instanceof Request.RangeStream stream) {
-            rangeStream.read(stream, chunk -> merge(new GetResponse(chunk, ByteSequence.EMPTY), check, response));
         } else {
             throw new UnsupportedOperationException("not supported through jetcd: " + request);
         }
         return response;
     }
 
-    private Response replay(Request.Replay replay, ResponseCheck check) throws CallException, InterruptedException {
-        ReplayListener listener = new ReplayListener(replay, check);
-        Runnable cancel = watch(replay.watch(), 0, listener, Runnable::run);
-        try {
-            return await(listener.result());
-        } finally {
-            cancel.run();
-        }
-    }
-
     /** Creates a watcher, whose listener is called through the executor, and returns the action that cancels it. */
     Runnable watch(WatchSpec spec, int index, WatchListener listener, Executor executor) {
-        WatchOption.Builder option = WatchOption.builder()
-                .withRevision(spec.startRevision())
-                .withPrevKV(spec.prevKv())
-                .withCreateNotify(true);
+        WatchOption.Builder option = WatchOption.builder().withCreateNotify(true);
+
         if (spec.end().length > 0) {
             option.withRange(bytes(spec.end()));
         }
@@ -137,12 +116,9 @@ final class JetcdConnection implements AutoCloseable {
             listener.onCreated();
         }
         for (WatchEvent event : response.getEvents()) {
-            KeyValueView previous = event.getPrevKV().getVersion() == 0 ? null : new DecodedKeyValue(event.getPrevKV());
+
             boolean put = event.getEventType() == WatchEvent.EventType.PUT;
-            listener.onEvent(index, put, new DecodedKeyValue(event.getKeyValue()), previous, now);
-        }
-        if (!response.getEvents().isEmpty()) {
-            listener.onBatchEnd(0);
+            listener.onEvent(index, put, new DecodedKeyValue(event.getKeyValue()), now);
         }
     }
 
@@ -168,32 +144,15 @@ final class JetcdConnection implements AutoCloseable {
     }
 
     private static GetOption option(Request.Range range) {
-        GetOption.Builder option = GetOption.builder().withLimit(range.limit()).withRevision(range.revision());
+        GetOption.Builder option = GetOption.builder().withLimit(range.limit()).withKeysOnly(range.keysOnly());
         if (range.end().length > 0) {
             option.withRange(bytes(range.end()));
-        }
-        switch (range.option()) {
-            case NONE -> {}
-            case SERIALIZABLE -> option.withSerializable(true);
-            case KEYS_ONLY -> option.withKeysOnly(true);
-            case COUNT_ONLY -> option.withCountOnly(true);
-            case SORT_BY_KEY -> option.withSortOrder(GetOption.SortOrder.ASCEND);
-            case SORT_BY_MOD_DESCENDING ->
-                option.withSortField(GetOption.SortTarget.MOD).withSortOrder(GetOption.SortOrder.DESCEND);
         }
         return option.build();
     }
 
     private static Cmp compare(Request.Compare compare) {
-        if (compare.end().length > 0) {
-            throw new UnsupportedOperationException("jetcd cannot compare a range");
-        }
-        ByteSequence key = bytes(compare.key());
-        return switch (compare.condition()) {
-            case VERSION_EQUALS -> new Cmp(key, Cmp.Op.EQUAL, CmpTarget.version(compare.operand()));
-            case VERSION_GREATER -> new Cmp(key, Cmp.Op.GREATER, CmpTarget.version(compare.operand()));
-            case MOD_EQUALS -> new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(compare.operand()));
-        };
+        return new Cmp(bytes(compare.key()), Cmp.Op.EQUAL, CmpTarget.version(compare.version()));
     }
 
     private static Op[] operations(List<Request> requests) {
@@ -229,7 +188,7 @@ final class JetcdConnection implements AutoCloseable {
 
     @Override
     public void close() {
-        rangeStream.close();
+
         client.close();
     }
 }

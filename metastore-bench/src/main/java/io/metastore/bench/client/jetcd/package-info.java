@@ -1,4 +1,4 @@
-/** The stock client: jetcd, and plain grpc-java for RangeStream, which jetcd lacks. */
+/** The stock client, jetcd. */
 @NullMarked
 package io.metastore.bench.client.jetcd;
 

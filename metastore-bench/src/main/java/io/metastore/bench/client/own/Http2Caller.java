@@ -1,7 +1,6 @@
 package io.metastore.bench.client.own;
 
 import io.metastore.bench.client.Caller;
-import io.metastore.bench.client.ReplayListener;
 import io.metastore.bench.client.Request;
 import io.metastore.bench.client.Response;
 import io.metastore.bench.client.ResponseCheck;
@@ -9,7 +8,6 @@ import io.metastore.bench.client.http2.ByteSink;
 import io.metastore.bench.client.http2.GrpcStream;
 import io.metastore.bench.client.http2.Http2Connection;
 import io.metastore.bench.client.http2.MessageEncoder;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -46,10 +44,6 @@ final class Http2Caller extends GrpcStream implements Caller {
     }
 
     private boolean send(Pending call) {
-        if (call.request instanceof Request.Replay replay) {
-            replay(replay, call);
-            return true;
-        }
         pending = call;
         String path = RequestEncoder.path(call.request);
         if (call.request instanceof Request.KeepAlive) {
@@ -58,20 +52,6 @@ final class Http2Caller extends GrpcStream implements Caller {
             return keepAliveOpen;
         }
         return connection.unary(path, this, call);
-    }
-
-    private void replay(Request.Replay replay, Pending call) {
-        ReplayListener listener = new ReplayListener(replay, call.check);
-        WatchStream stream = new WatchStream(connection, List.of(replay.watch()), 0, listener);
-        var unused = listener.result().whenComplete((response, error) -> {
-            stream.cancel();
-            if (error == null) {
-                call.callback.onResponse(response, System.nanoTime());
-            } else {
-                call.callback.onError(UNAVAILABLE, String.valueOf(error.getMessage()));
-            }
-        });
-        stream.open();
     }
 
     private Pending pending() {

@@ -1,22 +1,41 @@
 package io.metastore.bench.client.own;
 
 import io.metastore.bench.client.Caller;
+import io.metastore.bench.client.EtcdClient;
 import io.metastore.bench.client.WatchListener;
 import io.metastore.bench.client.WatchSpec;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Http2Connection;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Our own gRPC client. It spreads callers and watch streams evenly over its connections. */
-public final class Http2Client extends EventLoopClient {
+public final class Http2Client implements EtcdClient {
+
+    private final ClientEventLoop loop;
     private final List<Http2Connection> connections;
     private final List<Caller> callers = new ArrayList<>();
 
     /** Takes ownership of the connections. */
     public Http2Client(ClientEventLoop loop, List<Http2Connection> connections) {
-        super(loop);
+        this.loop = loop;
         this.connections = List.copyOf(connections);
+    }
+
+    @Override
+    public <T> T call(Supplier<T> task) {
+        return loop.call(task::get);
+    }
+
+    @Override
+    public void run(Runnable task) {
+        loop.run(task);
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        loop.schedule(task, delayNanos);
     }
 
     @Override

@@ -1,7 +1,5 @@
 package io.metastore.bench.client.own;
 
-import java.util.Arrays;
-
 /** Iterates over the fields of a protobuf message in place. Not thread-safe. */
 final class ProtoCursor {
     private byte[] bytes = new byte[0];
@@ -79,11 +77,6 @@ final class ProtoCursor {
     /** Returns the array that holds the message. */
     byte[] bytes() {
         return bytes;
-    }
-
-    /** Returns a copy of the current length-delimited field. */
-    byte[] copy() {
-        return Arrays.copyOfRange(bytes, start, start + length);
     }
 
     /** Returns the value of the next varint field with that number, or 0 if there is none. */

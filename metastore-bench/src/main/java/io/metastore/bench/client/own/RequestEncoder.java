@@ -5,7 +5,7 @@ import io.metastore.bench.client.Request;
 import io.metastore.bench.client.WatchSpec;
 import io.metastore.bench.client.http2.ByteSink;
 
-/** Encodes requests as protobuf. Field numbers are those of etcd's rpc.proto and v3lock.proto. */
+/** Encodes requests as protobuf. Field numbers are those of etcd's rpc.proto. */
 final class RequestEncoder {
     private RequestEncoder() {}
 
@@ -18,19 +18,8 @@ final class RequestEncoder {
             case COMPACT -> "/etcdserverpb.KV/Compact";
             case GRANT -> "/etcdserverpb.Lease/LeaseGrant";
             case REVOKE -> "/etcdserverpb.Lease/LeaseRevoke";
-            case OTHER -> otherPath(request);
+            case OTHER -> request instanceof Request.Raw raw ? raw.path() : "/etcdserverpb.Lease/LeaseKeepAlive";
         };
-    }
-
-    private static String otherPath(Request request) {
-        if (request instanceof Request.RangeStream) {
-            return "/etcdserverpb.KV/RangeStream";
-        } else if (request instanceof Request.KeepAlive) {
-            return "/etcdserverpb.Lease/LeaseKeepAlive";
-        } else if (request instanceof Request.Lock) {
-            return "/v3lockpb.Lock/Lock";
-        }
-        return ((Request.Raw) request).path();
     }
 
     static void encode(Request request, ByteSink out) {
@@ -46,8 +35,7 @@ final class RequestEncoder {
             txn.failure().forEach(operation -> operation(3, operation, out));
         } else if (request instanceof Request.Delete delete) {
             keys(delete.key(), delete.end(), out);
-        } else if (request instanceof Request.RangeStream stream) {
-            keys(stream.key(), stream.end(), out);
+
         } else if (request instanceof Request.Compact compact) {
             number(1, compact.revision(), out);
             number(2, compact.physical() ? 1 : 0, out);
@@ -58,9 +46,7 @@ final class RequestEncoder {
             number(1, revoke.id(), out);
         } else if (request instanceof Request.KeepAlive keepAlive) {
             number(1, keepAlive.id(), out);
-        } else if (request instanceof Request.Lock lock) {
-            out.bytesField(1, lock.name());
-            number(2, lock.lease(), out);
+
         } else {
             out.put(((Request.Raw) request).message());
         }
@@ -69,8 +55,7 @@ final class RequestEncoder {
     static void createWatch(WatchSpec watch, int watchId, ByteSink out) {
         int start = out.beginMessage(1);
         keys(watch.key(), watch.end(), out);
-        number(3, watch.startRevision(), out);
-        number(6, watch.prevKv() ? 1 : 0, out);
+
         number(7, watchId, out);
         out.endMessage(start);
     }
@@ -78,31 +63,14 @@ final class RequestEncoder {
     private static void range(Request.Range range, ByteSink out) {
         keys(range.key(), range.end(), out);
         number(3, range.limit(), out);
-        number(4, range.revision(), out);
-        switch (range.option()) {
-            case NONE -> {}
-            case SORT_BY_KEY -> number(5, 1, out);
-            case SORT_BY_MOD_DESCENDING -> {
-                number(5, 2, out);
-                number(6, 3, out);
-            }
-            case SERIALIZABLE -> number(7, 1, out);
-            case KEYS_ONLY -> number(8, 1, out);
-            case COUNT_ONLY -> number(9, 1, out);
-        }
+        number(8, range.keysOnly() ? 1 : 0, out);
     }
 
     private static void compare(Request.Compare compare, ByteSink out) {
-        boolean mod = compare.condition() == Request.Condition.MOD_EQUALS;
         int start = out.beginMessage(1);
-        number(1, compare.condition() == Request.Condition.VERSION_GREATER ? 1 : 0, out);
-        number(2, mod ? 2 : 0, out);
         out.bytesField(3, compare.key());
-        // The operand belongs to a oneof, so it is written even if it is 0.
-        out.varintField(mod ? 6 : 4, compare.operand());
-        if (compare.end().length > 0) {
-            out.bytesField(64, compare.end());
-        }
+        // The version belongs to a oneof, so it is written even if it is 0.
+        out.varintField(4, compare.version());
         out.endMessage(start);
     }
 

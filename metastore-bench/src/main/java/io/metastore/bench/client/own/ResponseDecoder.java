@@ -5,7 +5,7 @@ import io.metastore.bench.client.Response;
 import io.metastore.bench.client.ResponseCheck;
 import java.util.Arrays;
 
-/** Decodes responses in place. Field numbers are those of etcd's rpc.proto and v3lock.proto. Not thread-safe. */
+/** Decodes responses in place. Field numbers are those of etcd's rpc.proto. Not thread-safe. */
 final class ResponseDecoder {
     private final ProtoCursor message = new ProtoCursor();
     private final ProtoCursor nested = new ProtoCursor();
@@ -27,10 +27,6 @@ final class ResponseDecoder {
             response.leaseId = message.find(2);
         } else if (request instanceof Request.KeepAlive) {
             response.ttl = message.find(3);
-        } else if (request instanceof Request.RangeStream && message.next(1)) {
-            range(nested.into(message), check, response);
-        } else if (request instanceof Request.Lock && message.next(2)) {
-            response.payload = message.copy();
         } else if (request instanceof Request.Raw) {
             response.payload = Arrays.copyOfRange(bytes, offset, offset + length);
         }

@@ -15,7 +15,6 @@ final class WatchStream extends GrpcStream {
     private final ProtoCursor response = new ProtoCursor();
     private final ProtoCursor event = new ProtoCursor();
     private final EncodedKeyValue kv = new EncodedKeyValue();
-    private final EncodedKeyValue previous = new EncodedKeyValue();
 
     /** The listener knows the watchers by consecutive indexes that start at {@code firstIndex}. */
     WatchStream(Http2Connection connection, List<WatchSpec> watchers, int firstIndex, WatchListener listener) {
@@ -45,22 +44,16 @@ final class WatchStream extends GrpcStream {
     protected void onMessage(byte[] bytes, int offset, int length) {
         long now = System.nanoTime();
         int watcher = WatchListener.UNKNOWN_WATCHER;
-        boolean hasEvents = false;
+
         response.over(bytes, offset, length);
         while (response.next()) {
             switch (response.field()) {
                 case 2 -> watcher = indexOf(response.number());
                 case 3 -> listener.onCreated();
                 case 4 -> listener.onFailure("watch canceled by the server");
-                case 11 -> {
-                    hasEvents = true;
-                    readEvent(watcher, now);
-                }
+                case 11 -> readEvent(watcher, now);
                 default -> {}
             }
-        }
-        if (hasEvents) {
-            listener.onBatchEnd(length);
         }
     }
 
@@ -73,7 +66,7 @@ final class WatchStream extends GrpcStream {
     private void readEvent(int watcher, long now) {
         boolean put = true;
         boolean hasKv = false;
-        boolean hasPrevious = false;
+
         event.into(response);
         while (event.next()) {
             switch (event.field()) {
@@ -82,15 +75,12 @@ final class WatchStream extends GrpcStream {
                     kv.read(event);
                     hasKv = true;
                 }
-                case 3 -> {
-                    previous.read(event);
-                    hasPrevious = true;
-                }
+
                 default -> {}
             }
         }
         if (hasKv) {
-            listener.onEvent(watcher, put, kv, hasPrevious ? previous : null, now);
+            listener.onEvent(watcher, put, kv, now);
         } else {
             listener.onFailure("event without a key-value");
         }

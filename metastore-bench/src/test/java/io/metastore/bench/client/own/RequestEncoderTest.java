@@ -9,7 +9,6 @@ import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
@@ -35,41 +34,26 @@ class RequestEncoderTest {
         return out.toByteArray();
     }
 
-    private static Arguments range(Request.RangeOption option, String fields) {
-        return Arguments.of(Request.get(A).with(option), RangeRequest.class, "key:'a' " + fields);
-    }
-
     static Stream<Arguments> requests() {
         String branches = " success{request_put{key:'a' value:'b'}} failure{request_range{key:'a'}}";
-        Request.Compare overRange = new Request.Compare(A, B, Request.Condition.VERSION_GREATER, 2);
         return Stream.of(
                 Arguments.of(new Request.Put(A, B, 7), PutRequest.class, "key:'a' value:'b' lease:7"),
-                range(Request.RangeOption.NONE, ""),
-                range(Request.RangeOption.SERIALIZABLE, "serializable:true"),
-                range(Request.RangeOption.KEYS_ONLY, "keys_only:true"),
-                range(Request.RangeOption.COUNT_ONLY, "count_only:true"),
-                range(Request.RangeOption.SORT_BY_KEY, "sort_order:ASCEND"),
-                range(Request.RangeOption.SORT_BY_MOD_DESCENDING, "sort_order:DESCEND sort_target:MOD"),
+                Arguments.of(Request.get(A), RangeRequest.class, "key:'a'"),
                 Arguments.of(
-                        Request.prefix(A).withLimit(500).atRevision(9),
+                        Request.prefix(A).withLimit(500).withKeysOnly(),
                         RangeRequest.class,
-                        "key:'a' range_end:'b' limit:500 revision:9"),
+                        "key:'a' range_end:'b' limit:500 keys_only:true"),
                 Arguments.of(new Request.Delete(A, B), DeleteRangeRequest.class, "key:'a' range_end:'b'"),
                 Arguments.of(Request.createIfAbsent(A, B), TxnRequest.class, "compare{key:'a' version:0}" + branches),
                 Arguments.of(
-                        Request.putIf(A, B, Request.Condition.MOD_EQUALS, 400),
+                        new Request.Txn(List.of(new Request.Compare(A, 2)), List.of(Request.delete(A)), List.of()),
                         TxnRequest.class,
-                        "compare{key:'a' target:MOD mod_revision:400}" + branches),
-                Arguments.of(
-                        new Request.Txn(List.of(overRange), List.of(Request.delete(A)), List.of()),
-                        TxnRequest.class,
-                        "compare{key:'a' range_end:'b' result:GREATER version:2} success{request_delete_range{key:'a'}}"),
+                        "compare{key:'a' version:2} success{request_delete_range{key:'a'}}"),
                 Arguments.of(new Request.Compact(4001, false), CompactionRequest.class, "revision:4001"),
                 Arguments.of(new Request.Compact(1, true), CompactionRequest.class, "revision:1 physical:true"),
                 Arguments.of(new Request.Grant(5, 600), LeaseGrantRequest.class, "ID:5 TTL:600"),
                 Arguments.of(new Request.Revoke(-1), LeaseRevokeRequest.class, "ID:-1"),
-                Arguments.of(new Request.KeepAlive(5), LeaseKeepAliveRequest.class, "ID:5"),
-                Arguments.of(new Request.Lock(A, 5), LockRequest.class, "name:'a' lease:5"));
+                Arguments.of(new Request.KeepAlive(5), LeaseKeepAliveRequest.class, "ID:5"));
     }
 
     @ParameterizedTest(name = "{2}")

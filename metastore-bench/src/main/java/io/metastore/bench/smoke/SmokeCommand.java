@@ -1,4 +1,4 @@
-package io.metastore.bench.compare;
+package io.metastore.bench.smoke;
 
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerOptions;

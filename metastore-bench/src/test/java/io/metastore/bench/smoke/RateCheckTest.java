@@ -1,4 +1,4 @@
-package io.metastore.bench.compare;
+package io.metastore.bench.smoke;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

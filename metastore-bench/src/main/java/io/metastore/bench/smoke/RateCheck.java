@@ -1,4 +1,4 @@
-package io.metastore.bench.compare;
+package io.metastore.bench.smoke;
 
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.ProcessUsage;
@@ -33,7 +33,7 @@ final class RateCheck {
     private int round;
 
     RateCheck(ServerUnderTest etcd, ServerUnderTest ours) {
-        this.rounds = Rounds.ofRunning(List.of(etcd, ours), true, Duration.ZERO);
+        this.rounds = Rounds.ofRunning(List.of(etcd, ours), Duration.ZERO);
     }
 
     /** Adds one test case for each workload. */

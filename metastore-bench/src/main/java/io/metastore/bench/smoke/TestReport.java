@@ -1,4 +1,4 @@
-package io.metastore.bench.compare;
+package io.metastore.bench.smoke;
 
 import java.io.IOException;
 import java.nio.file.Files;

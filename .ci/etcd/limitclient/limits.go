@@ -68,16 +68,24 @@ func watches(ctx context.Context, greedy *clientv3.Client) string {
 	return result
 }
 
+// keepAliveStreams leaks a stream with each renewal, as jetcd 0.7.6 does. The member ends the idle ones and refuses none.
 func keepAliveStreams(ctx context.Context, greedy *clientv3.Client) string {
 	lease := must(greedy.Grant(ctx, 5)).ID
-	result := fill(1_500, 16, tooMany, func(int) error {
+	var ended atomic.Int64
+	renewals := must(repeat(25_000, 16, func(int) error {
 		stream := must(pb.NewLeaseClient(greedy.ActiveConnection()).LeaseKeepAlive(ctx))
 		_ = stream.Send(&pb.LeaseKeepAliveRequest{ID: int64(lease)}) // Recv has the error
 		_, err := stream.Recv()
+		go func() {
+			_, _ = stream.Recv()
+			ended.Add(1)
+		}()
 		return err
-	})
+	}))
 	stillServed(ctx, greedy)
-	return result
+	open := renewals - int(ended.Load())
+	require(open >= 1_500 && open < 2_000, "%d streams are open, but the manual promises about 1,500", open)
+	return fmt.Sprintf("%d renewals served, %d streams open", renewals, open)
 }
 
 func waitingLocks(ctx context.Context, greedy *clientv3.Client) string {

@@ -13,13 +13,12 @@ final class AddressShare {
         this.share = share;
     }
 
-    /** Reserves the bytes, or counts a refusal and returns false. */
+    /** Reserves the bytes, or returns false. */
     boolean tryAcquire(Object address, long bytes) {
         if (add(address, bytes) <= share.limit() - share.limit() / 16 && share.tryAcquire(bytes)) {
             return true;
         }
         add(address, -bytes);
-        share.refused();
         return false;
     }
 

@@ -122,6 +122,9 @@ final class CallInput {
                     releaseReserved();
                 }
             } else {
+                if (prefixBytes == 0 && isStreaming()) {
+                    connection.streams.renewals.requested(stream.id());
+                }
                 prefix = (prefix << Byte.SIZE) | data.getUnsignedByte(at++);
                 if (++prefixBytes == PREFIX_BYTES) {
                     missingBytes = prefix & 0xffff_ffffL;

@@ -18,9 +18,20 @@ final class ConnectionShare {
 
     /** Reserves the bytes, or counts a refusal and returns false. */
     boolean tryAcquire(long bytes) {
-        if (held.addAndGet(bytes) > share.limit() - share.limit() / 8) {
-            share.refused();
-        } else if (share.tryAcquire(address, bytes)) {
+        boolean acquired = acquireIfFree(bytes);
+        if (!acquired) {
+            refused();
+        }
+        return acquired;
+    }
+
+    void refused() {
+        share.refused();
+    }
+
+    /** Like {@link #tryAcquire}, but counts no refusal. */
+    boolean acquireIfFree(long bytes) {
+        if (held.addAndGet(bytes) <= share.limit() - share.limit() / 8 && share.tryAcquire(address, bytes)) {
             return true;
         }
         held.addAndGet(-bytes);

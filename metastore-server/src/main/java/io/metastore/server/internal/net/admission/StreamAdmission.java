@@ -1,7 +1,12 @@
 package io.metastore.server.internal.net.admission;
 
 import io.grpc.Attributes;
+import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.metastore.api.rpc.LeaseGrpc;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -49,6 +54,11 @@ public final class StreamAdmission {
     /** @param bytes 0 for a free stream */
     private record Charge(Group group, long bytes) {}
 
+    private static final Status IDLE = Status.UNAVAILABLE.withDescription(
+            "metastore: ended the connection's longest idle keep-alive stream, because it has too many");
+
+    final IdleStreams renewals = new IdleStreams();
+
     private final CallAdmission calls;
     private final Channel channel;
     private final Http2Connection connection;
@@ -82,17 +92,64 @@ public final class StreamAdmission {
     /** Call it before gRPC reads the headers. */
     boolean tryOpen(Http2Stream stream, StreamKind kind, Http2Headers headers) {
         Group group = group(kind);
-        long bytes = group.free > 0 ? 0 : kind.idleBytes + sizeOf(headers);
-        if (bytes == 0) {
-            group.free--;
-        } else if (!group.share.tryAcquire(bytes)) {
+        Charge charge = tryCharge(group, kind, headers);
+        while (charge == null && kind == StreamKind.KEEP_ALIVE && endLongestIdle()) {
+            charge = tryCharge(group, kind, headers);
+        }
+        if (charge == null) {
+            group.share.refused();
             return false;
         }
-        stream.setProperty(chargeKey, new Charge(group, bytes));
-        if (kind == StreamKind.WATCH) {
+        stream.setProperty(chargeKey, charge);
+        if (kind == StreamKind.KEEP_ALIVE) {
+            renewals.opened(stream.id());
+        }
+        if (kind != StreamKind.WAITER) {
             headers.add(STREAM_ID_NAME, AsciiString.of(Integer.toString(stream.id())));
         }
         return true;
+    }
+
+    private static @Nullable Charge tryCharge(Group group, StreamKind kind, Http2Headers headers) {
+        if (group.free > 0) {
+            group.free--;
+            return new Charge(group, 0);
+        }
+        long bytes = kind.idleBytes + sizeOf(headers);
+        return group.share.acquireIfFree(bytes) ? new Charge(group, bytes) : null;
+    }
+
+    /**
+     * jetcd 0.7.6 leaks a stream with each keepAliveOnce, so refusing new streams would let its leases expire. A client that
+     * still uses the ended stream opens another.
+     */
+    private boolean endLongestIdle() {
+        Integer streamId = renewals.removeLongestIdle();
+        if (streamId != null) {
+            calls.abort(connection.stream(streamId), IDLE);
+        }
+        return streamId != null;
+    }
+
+    /** Reports the responses of a keep-alive stream, so that its connection knows when it is idle. */
+    public static <Q, R> ServerCall.Listener<Q> interceptRenewals(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        StreamAdmission streams = call.getAttributes().get(KEY);
+        if (streams == null
+                || !call.getMethodDescriptor()
+                        .getFullMethodName()
+                        .equals(LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName())) {
+            return next.startCall(call, headers);
+        }
+        int streamId = streamIdOf(headers);
+        ServerCall<Q, R> reporting = new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
+            @Override
+            public void sendMessage(R response) {
+                super.sendMessage(response);
+                streams.runAfter(0, () -> streams.renewals.answered(streamId));
+            }
+        };
+        return next.startCall(reporting, headers);
     }
 
     /** A call keeps its metadata, such as its token. */
@@ -110,6 +167,7 @@ public final class StreamAdmission {
         if (charge == null) {
             return;
         }
+        renewals.closed(stream.id());
         if (charge.bytes == 0) {
             charge.group.free++;
         } else {
@@ -140,18 +198,22 @@ public final class StreamAdmission {
      * looks as if the client had canceled the call. The client must have half-closed it.
      */
     public Runnable forgetter(Metadata headers) {
-        String id = headers.get(STREAM_ID);
-        if (id == null) {
-            throw new IllegalArgumentException("not a Watch call of this connection");
-        }
-        int streamId = Integer.parseInt(id);
-        // Unlike a plain task, a scheduled one follows gRPC's task that hands the last responses to Netty.
-        return () -> forgetAfter(0, streamId);
+        int streamId = streamIdOf(headers);
+        return () -> runAfter(0, () -> forget(streamId));
     }
 
-    private void forgetAfter(long seconds, int streamId) {
+    private static int streamIdOf(Metadata headers) {
+        String id = headers.get(STREAM_ID);
+        if (id == null) {
+            throw new IllegalArgumentException("not a stream of this connection");
+        }
+        return Integer.parseInt(id);
+    }
+
+    /** Unlike a plain task, a scheduled one follows gRPC's task that hands the last responses to Netty. */
+    private void runAfter(long seconds, Runnable task) {
         try {
-            var unused = channel.eventLoop().schedule(() -> forget(streamId), seconds, TimeUnit.SECONDS);
+            var unused = channel.eventLoop().schedule(task, seconds, TimeUnit.SECONDS);
         } catch (RejectedExecutionException stopped) {
             // The event loop has shut down, which also closed the connection.
         }
@@ -163,7 +225,7 @@ public final class StreamAdmission {
             return;
         }
         if (connection.remote().flowController().hasFlowControlled(stream)) {
-            forgetAfter(1, streamId);
+            runAfter(1, () -> forget(streamId));
         } else {
             calls.forget(stream);
         }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 enum StreamKind {
     WATCH(MemoryUse.WATCHES, 3_150),
-    KEEP_ALIVE(MemoryUse.KEEP_ALIVES, 2_450),
+    KEEP_ALIVE(MemoryUse.KEEP_ALIVES, 2_550),
     /** A Lock, Campaign or Observe call, with the watch stream that the member opens for it. */
     WAITER(MemoryUse.LOCKS, 7_150);
 

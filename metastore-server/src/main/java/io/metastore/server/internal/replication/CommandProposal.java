@@ -22,8 +22,8 @@ import java.util.function.LongSupplier;
 final class CommandProposal implements Proposal {
     private final ByteBuffer data;
     private final long sequence;
-    private final List<Command> commands;
-    private final List<OutcomeListener> listeners;
+    private volatile List<Command> commands;
+    private volatile List<OutcomeListener> listeners;
     private final LoopContext origin;
     private final long startNanos;
     private final LongSupplier nanoTime;
@@ -128,6 +128,9 @@ final class CommandProposal implements Proposal {
             for (int i = 0; i < listeners.size(); i++) {
                 listeners.get(i).applied(outcomes.get(i));
             }
+            // The proposer queues this proposal a little longer, but its requests are no longer charged.
+            commands = List.of();
+            listeners = List.of();
         }
     }
 

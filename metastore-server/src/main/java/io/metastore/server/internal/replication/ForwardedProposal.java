@@ -5,8 +5,10 @@ import io.metastore.raft.Proposal;
 import io.metastore.raft.RaftException;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.storage.state.Command;
+import io.metastore.storage.state.CommandCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A leader's proposal without a local client: either forwarded by a follower, which responds to its clients itself, or
@@ -16,7 +18,10 @@ final class ForwardedProposal implements Proposal {
     private static final byte[] APPLIED = {};
 
     private final ByteBuffer data;
-    private final List<Command> commands;
+
+    /** Null if the entry has a transaction. Raft limits only the bytes in flight, and operations are far larger as objects. */
+    private final @Nullable List<Command> commands;
+
     private final long term;
     private final boolean forwarded;
     private final PeerTransport.Reply reply;
@@ -26,9 +31,18 @@ final class ForwardedProposal implements Proposal {
             ByteBuffer data, List<Command> commands, long term, boolean forwarded, PeerTransport.Reply reply) {
         this.forwarded = forwarded;
         this.data = data;
-        this.commands = commands;
+        this.commands = hasTxn(commands) ? null : commands;
         this.term = term;
         this.reply = reply;
+    }
+
+    private static boolean hasTxn(List<Command> commands) {
+        for (Command command : commands) {
+            if ((command instanceof Command.Asked asked ? asked.command() : command) instanceof Command.Txn) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override
@@ -37,7 +51,7 @@ final class ForwardedProposal implements Proposal {
     }
 
     List<Command> commands() {
-        return commands;
+        return commands == null ? CommandCodec.decode(data.duplicate()).commands() : commands;
     }
 
     @Override

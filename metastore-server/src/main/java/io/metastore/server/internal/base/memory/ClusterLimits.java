@@ -5,6 +5,7 @@ import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.DeletionBound;
 import io.metastore.storage.state.LeaseBound;
@@ -23,6 +24,9 @@ public final class ClusterLimits {
     /** A lease takes up to 400 bytes on the leader, and leases may fill an eighth of the heap. */
     static final int HEAP_BYTES_PER_LEASE = 8 * 400;
 
+    /** Enough for etcd's default request size, filled with reads of one-byte keys. */
+    private static final long MIN_OPERATION_BYTES = 40L << 20;
+
     private final StateMachine state;
     private final Capacity own;
 
@@ -34,6 +38,19 @@ public final class ClusterLimits {
 
     public long maxLeases() {
         return smallestHeap() / HEAP_BYTES_PER_LEASE;
+    }
+
+    /** The heap that one transaction's operations may take as objects, which every member builds to apply it. */
+    public long maxOperationBytes() {
+        Levels levels = levels();
+        long heap = own.getHeapBytes();
+        for (Member member : levels.activeMembers()) { // learners too
+            long published = levels.profile(member.id())
+                    .map(profile -> profile.getCapacity().getHeapBytes())
+                    .orElse(0L);
+            heap = published > 0 ? Math.min(heap, published) : heap;
+        }
+        return Math.max(MIN_OPERATION_BYTES, heap / 8 * 5);
     }
 
     /** The heap for users and roles on the smallest voter. */

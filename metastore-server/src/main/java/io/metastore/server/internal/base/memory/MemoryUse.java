@@ -15,6 +15,8 @@ public enum MemoryUse {
     TOKENS(Kind.RESIDENT, 1),
     USERS_AND_ROLES(Kind.RESIDENT, 2),
     REQUESTS(Kind.INBOUND, 6),
+    /** The objects that the operations of transactions become. */
+    OPERATIONS(Kind.INBOUND, 6),
     LARGE_RESPONSES(Kind.OUTBOUND, 10),
     RESPONSES(Kind.OUTBOUND, 8),
     EVENTS(Kind.OUTBOUND, 6);

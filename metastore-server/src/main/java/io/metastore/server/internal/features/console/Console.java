@@ -67,7 +67,7 @@ public final class Console implements Site {
     @Override
     public void addHandlers(ChannelPipeline pipeline) {
         pipeline.addLast(
-                new ConsoleHandler(assets, queries, readOnly),
+                new ConsoleHandler(assets, queries, gateway.bodies(), readOnly),
                 new StreamHeartbeat(),
                 gateway.newHandler(ROOT, GATEWAY_ROUTES, "console"));
     }

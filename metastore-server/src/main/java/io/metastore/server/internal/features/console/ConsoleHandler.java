@@ -3,9 +3,11 @@ package io.metastore.server.internal.features.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grpc.Status;
+import io.metastore.server.internal.services.gateway.BodyMemory;
 import io.metastore.server.internal.services.gateway.HttpStatus;
 import io.metastore.server.internal.services.grpc.wire.GrpcErrors;
 import io.metastore.storage.internal.Refusal;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
@@ -36,14 +38,25 @@ final class ConsoleHandler extends ChannelDuplexHandler {
 
     private final Assets assets;
     private final Queries queries;
+    private final BodyMemory memory;
     private final boolean readOnly;
     private boolean consoleRequest;
     /** The request being read; null if a later handler serves it. */
     private @Nullable Pending pending;
 
-    private record Pending(HttpRequest request, ByteArrayOutputStream body) {}
+    private static final class Pending {
+        final HttpRequest request;
+        final ByteArrayOutputStream body = new ByteArrayOutputStream();
+        int chargedBytes;
+        boolean lacksMemory;
 
-    ConsoleHandler(Assets assets, Queries queries, boolean readOnly) {
+        Pending(HttpRequest request) {
+            this.request = request;
+        }
+    }
+
+    ConsoleHandler(Assets assets, Queries queries, BodyMemory memory, boolean readOnly) {
+        this.memory = memory;
         this.assets = assets;
         this.queries = queries;
         this.readOnly = readOnly;
@@ -53,9 +66,7 @@ final class ConsoleHandler extends ChannelDuplexHandler {
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof HttpRequest request) {
             consoleRequest = request.decoderResult().isSuccess() && Console.isConsoleUri(request.uri());
-            pending = consoleRequest && !isPermittedGatewayCall(request)
-                    ? new Pending(request, new ByteArrayOutputStream())
-                    : null;
+            pending = consoleRequest && !isPermittedGatewayCall(request) ? new Pending(request) : null;
         }
         Pending current = pending;
         if (current == null) {
@@ -63,9 +74,7 @@ final class ConsoleHandler extends ChannelDuplexHandler {
             return;
         }
         if (message instanceof HttpContent content) {
-            // One byte over the limit marks the body as too large.
-            int length = Math.min(content.content().readableBytes(), MAX_BODY_BYTES + 1 - current.body.size());
-            current.body.writeBytes(ByteBufUtil.getBytes(content.content().readSlice(length)));
+            append(current, content.content());
         }
         ReferenceCountUtil.release(message);
         if (message instanceof LastHttpContent) {
@@ -73,8 +82,29 @@ final class ConsoleHandler extends ChannelDuplexHandler {
             var unused = CompletableFuture.completedFuture(current)
                     .thenCompose(this::route)
                     .exceptionally(ConsoleHandler::errorResponse)
+                    .whenComplete((response, failure) -> memory.change(current.chargedBytes, 0))
                     .thenAccept(response -> send(context, current.request, response));
         }
+    }
+
+    private void append(Pending received, ByteBuf content) {
+        // One byte over the limit marks the body as too large.
+        int length = Math.min(content.readableBytes(), MAX_BODY_BYTES + 1 - received.body.size());
+        int bytes = 2 * (received.body.size() + length); // the buffer grows by doubling
+        received.lacksMemory = received.lacksMemory || !memory.change(received.chargedBytes, bytes);
+        if (!received.lacksMemory) {
+            received.chargedBytes = bytes;
+            received.body.writeBytes(ByteBufUtil.getBytes(content.readSlice(length)));
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        if (pending != null) {
+            memory.change(pending.chargedBytes, 0);
+            pending = null;
+        }
+        context.fireChannelInactive();
     }
 
     private boolean isRefusedWrite(HttpRequest request) {
@@ -110,6 +140,9 @@ final class ConsoleHandler extends ChannelDuplexHandler {
         }
         if (!request.method().equals(HttpMethod.POST) || !path.startsWith(API)) {
             return CompletableFuture.completedFuture(Responses.notFound());
+        }
+        if (received.lacksMemory) {
+            throw Refusal.REQUEST_MEMORY.refuse().exception();
         }
         if (received.body.size() > MAX_BODY_BYTES) {
             throw Status.INVALID_ARGUMENT

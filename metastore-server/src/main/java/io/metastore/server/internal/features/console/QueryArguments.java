@@ -1,23 +1,48 @@
 package io.metastore.server.internal.features.console;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonReader;
 import io.grpc.Status;
 import io.metastore.storage.mvcc.Key;
+import java.io.IOException;
+import java.io.StringReader;
 import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The JSON body of a query. As in the gateway, bytes are base64 and 64-bit integers are decimal strings. */
 final class QueryArguments {
-    private final JsonObject fields;
+    /** A query has a few arguments. Each would take far more memory than its JSON. */
+    private static final int MAX_FIELDS = 32;
+
+    /** The value is null if it is not a string, number or boolean. */
+    private final Map<String, @Nullable String> fields = new HashMap<>();
 
     QueryArguments(String body) {
-        try {
-            fields = JsonParser.parseString(body).getAsJsonObject();
-        } catch (JsonParseException | IllegalStateException malformed) {
-            throw invalid("the body must be a JSON object");
+        try (JsonReader json = new JsonReader(new StringReader(body))) {
+            json.beginObject();
+            while (json.hasNext()) {
+                fields.put(json.nextName(), primitive(json));
+                if (fields.size() > MAX_FIELDS) {
+                    throw invalid("the body has more than " + MAX_FIELDS + " fields");
+                }
+            }
+            json.endObject();
+            var unused = json.peek(); // fails unless the body ends here
+        } catch (IOException | IllegalStateException malformed) {
+            throw invalid("the body must be a JSON object, nested at most 255 deep");
         }
+    }
+
+    private static @Nullable String primitive(JsonReader json) throws IOException {
+        return switch (json.peek()) {
+            case STRING, NUMBER -> json.nextString();
+            case BOOLEAN -> Boolean.toString(json.nextBoolean());
+            default -> {
+                json.skipValue();
+                yield null;
+            }
+        };
     }
 
     /** Empty if the field is absent. */
@@ -39,11 +64,11 @@ final class QueryArguments {
     }
 
     private String text(String name, String otherwise) {
-        JsonElement value = fields.get(name);
-        if (value != null && !value.isJsonPrimitive()) {
+        String value = fields.getOrDefault(name, otherwise);
+        if (value == null) {
             throw invalid(name + " must be a string");
         }
-        return value == null ? otherwise : value.getAsString();
+        return value;
     }
 
     private static RuntimeException invalid(String message) {

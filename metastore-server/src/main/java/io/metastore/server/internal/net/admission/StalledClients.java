@@ -1,5 +1,7 @@
 package io.metastore.server.internal.net.admission;
 
+import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.base.memory.MemoryUse;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
@@ -39,7 +41,10 @@ public final class StalledClients extends ChannelInboundHandlerAdapter {
     /** Call once per second, from any thread. */
     public void check() {
         boolean senders = admission.requests.waiting() > 0;
-        boolean receivers = admission.account.isOutputCongested();
+        // A transaction keeps its operations until its client has read the response. Large requests wait for them too.
+        MemoryAccount.Share operations = admission.account.share(MemoryUse.OPERATIONS);
+        boolean receivers =
+                admission.account.isOutputCongested() || operations.waiting() > 0 || (senders && operations.held() > 0);
         if (senders || receivers) {
             connections.forEach((connection, timer) -> {
                 // Checks that queue up behind a busy event loop must not count as time without progress.

@@ -4,10 +4,10 @@ import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryUse;
 
 /**
- * Limits the memory of partly received requests across all connections, because they may be large
- * and their senders slow. Thread-safe.
+ * Limits the memory of HTTP requests across all connections, because they may be large and their
+ * senders slow. Thread-safe.
  */
-final class BodyMemory {
+public final class BodyMemory {
     /** Smaller bodies are not counted. */
     private static final int MIN_COUNTED_BYTES = 16 << 10;
 
@@ -18,7 +18,7 @@ final class BodyMemory {
     }
 
     /** Resizes the charge for one body, or returns false and changes nothing. A single body always fits. */
-    boolean change(int before, int now) {
+    public boolean change(int before, int now) {
         long more = counted(now) - counted(before);
         if (more < 0) {
             share.release(-more);

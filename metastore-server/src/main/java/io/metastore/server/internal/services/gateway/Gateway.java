@@ -10,9 +10,6 @@ import java.util.Set;
  * checks apply.
  */
 public final class Gateway {
-    /** The same nesting limit as for gRPC requests. */
-    static final int MAX_MESSAGE_DEPTH = 300;
-
     /** Names the gateway in the audit log and in client statistics. */
     static final String VIA = "gateway";
 
@@ -61,6 +58,11 @@ public final class Gateway {
     public ChannelHandler newHandler(String root, Set<String> uris, String via) {
         return new GatewayHandler(
                 parts, root, request -> uris.contains(request.uri()) && !WebSocketCalls.isUpgrade(request), via);
+    }
+
+    /** The memory for request bodies, which other HTTP handlers share. */
+    public BodyMemory bodies() {
+        return parts.bodies();
     }
 
     /**

@@ -15,6 +15,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -46,10 +47,12 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private final ResponseSink sink;
     private final Executor loop;
     private final JsonValues requests = new JsonValues();
-    /** The bytes charged to {@link BodyMemory} for the buffered requests. */
+    /** The bytes charged to {@link BodyMemory} for the buffered requests, or for the only one while it is served. */
     private int bodyMemory;
 
-    private final ClientCall<Message, InputStream> call;
+    /** Null once ended. An in-process call references the service's parsed request, and the connection may stay open. */
+    private @Nullable ClientCall<byte[], InputStream> call;
+
     private State state = State.READING;
     private boolean requestsEnded;
     private boolean halfClosed;
@@ -137,14 +140,19 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     /** Cancels the call because the client has disconnected. */
     void cancel() {
         if (state == State.CALLING) {
-            call.cancel("the client disconnected", null);
+            call().cancel("the client disconnected", null);
         }
         finish();
     }
 
     private void finish() {
         state = State.ENDED;
+        call = null;
         dropBody();
+    }
+
+    private ClientCall<byte[], InputStream> call() {
+        return Objects.requireNonNull(call);
     }
 
     /** Releases the buffered body, because the connection may stay open for a long time. */
@@ -158,24 +166,24 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     void writable() {
         if (state == State.CALLING && responseRequested && sink.isWritable()) {
             responseRequested = false;
-            call.request(1);
+            call().request(1);
         }
     }
 
     private void begin() {
         state = State.CALLING;
-        call.start(this, headers.metadata());
-        call.request(route.serverStreams() ? 1 : 2); // detects a second response to a unary call
+        call().start(this, headers.metadata());
+        call().request(route.serverStreams() ? 1 : 2); // detects a second response to a unary call
     }
 
     private void sendOnly(boolean ended) {
-        Message request;
+        MessageBytes request;
         try {
             JsonValues.Value value = requests.next(ended);
             if (value == null && !ended) {
                 return;
             }
-            request = value == null ? route.prototype() : read(value);
+            request = value == null ? new MessageBytes(0, 0) : read(value);
         } catch (JsonException malformed) {
             fail(Status.INVALID_ARGUMENT.withDescription(malformed.getMessage()));
             return;
@@ -183,24 +191,31 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
             fail(EtcdError.TOO_MANY_OPS.status());
             return;
         }
-        int bytes = request.getSerializedSize();
-        if (bytes > parts.maxMessageBytes()) {
-            fail(tooLarge(bytes));
+        if (request.size() > parts.maxMessageBytes()) {
+            fail(tooLarge(request.size()));
             return;
         }
         if (isLate()) {
             fail(Status.DEADLINE_EXCEEDED);
             return;
         }
+        // The service holds the message until the call ends, which for a lock can take hours.
+        if (!parts.bodies().change(bodyMemory, (int) request.size())) {
+            fail(Refusal.REQUEST_MEMORY.refuse().status());
+            return;
+        }
+        bodyMemory = (int) request.size();
+        requests.clear();
+        halfClosed = true;
         begin();
-        call.sendMessage(request);
-        halfClose();
+        call().sendMessage(request.toArray());
+        call().halfClose();
     }
 
     /** Forwards buffered requests. A malformed request silently closes the request stream (grpc-gateway logs it). */
     private void sendRequests() {
         try {
-            while (state == State.CALLING && !halfClosed && call.isReady()) {
+            while (state == State.CALLING && !halfClosed && call().isReady()) {
                 JsonValues.Value value = requests.next(requestsEnded);
                 if (value == null) {
                     if (requestsEnded) {
@@ -208,13 +223,12 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
                     }
                     break;
                 }
-                Message request = read(value);
-                int bytes = request.getSerializedSize();
-                if (bytes > parts.maxMessageBytes()) {
-                    fail(tooLarge(bytes));
+                MessageBytes request = read(value);
+                if (request.size() > parts.maxMessageBytes()) {
+                    fail(tooLarge(request.size()));
                     return;
                 }
-                call.sendMessage(request);
+                call().sendMessage(request.toArray());
             }
         } catch (JsonException | MessageReader.TooDeepException malformed) {
             halfClose();
@@ -222,7 +236,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         if (requests.held() == 0) {
             dropBody();
         }
-        boolean stop = !halfClosed && requests.held() > MAX_WAITING_BYTES && !call.isReady();
+        boolean stop = !halfClosed && requests.held() > MAX_WAITING_BYTES && !call().isReady();
         if (stop != readingStopped) {
             readingStopped = stop;
             sink.read(!stop);
@@ -232,11 +246,11 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private void halfClose() {
         halfClosed = true;
         dropBody();
-        call.halfClose();
+        call().halfClose();
     }
 
-    private Message read(JsonValues.Value value) throws JsonException, MessageReader.TooDeepException {
-        return MessageReader.read(value, route.prototype(), route.request(), Gateway.MAX_MESSAGE_DEPTH);
+    private MessageBytes read(JsonValues.Value value) throws JsonException, MessageReader.TooDeepException {
+        return MessageReader.read(value, route.request(), parts.maxMessageBytes());
     }
 
     private Status tooLarge(long bytes) {
@@ -249,12 +263,16 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     @Override
     public void onMessage(InputStream bytes) {
         if (route.serverStreams()) {
-            Message message = route.answers().parse(bytes);
-            onLoop(() -> sendLine(message));
+            try {
+                Message message = ResponseMemory.parse(bytes, route.answer());
+                onLoop(() -> sendLine(message));
+            } catch (IOException unreadable) {
+                throw new UncheckedIOException(unreadable); // gRPC cancels the call
+            }
             return;
         }
         try {
-            heldResponse = parts.memory().read(bytes, route.answers());
+            heldResponse = parts.memory().read(bytes, route.answer());
         } catch (IOException | RuntimeException refused) {
             missingResponse = GrpcErrors.statusOf(refused);
         }
@@ -340,7 +358,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
 
     private void fail(Status status) {
         if (state == State.CALLING) {
-            call.cancel("failed in the gateway", null);
+            call().cancel("failed in the gateway", null);
         }
         boolean streams = route.serverStreams() && state == State.CALLING;
         finish();

@@ -1,6 +1,6 @@
 package io.metastore.server.internal.services.gateway;
 
-import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +24,9 @@ final class JsonTokens {
 
     private static final int ESCAPE_BYTES = 6;
 
+    /** A longer name is unknown, a longer number is invalid, and an error quotes no more. */
+    private static final int MAX_TEXT_BYTES = 4096;
+
     private final byte[] source;
     private final int from;
     private final int to;
@@ -32,7 +35,7 @@ final class JsonTokens {
     private Kind kind = Kind.NULL;
     private int tokenFrom;
     private int tokenTo;
-    private @Nullable String text;
+    private boolean escaped;
 
     JsonTokens(JsonValues.Value value) {
         source = value.bytes();
@@ -46,10 +49,9 @@ final class JsonTokens {
         skipSpace();
         tokenFrom = at;
         kind = peekKind();
-        text = null;
         switch (kind) {
             case OBJECT, OBJECT_END, ARRAY, ARRAY_END -> at++;
-            case STRING -> readString();
+            case STRING -> at = walkString(null);
             case TRUE, NULL -> at += 4;
             case FALSE -> at += 5;
             case NUMBER -> {
@@ -80,14 +82,31 @@ final class JsonTokens {
         } while (depth > 0);
     }
 
-    /** The text of the string that was read last. */
-    String text() {
-        return text == null ? "" : text;
+    /** The string that was read last, as a name or a number; empty if it is too long for one. */
+    String text() throws JsonException {
+        if (tokenTo - tokenFrom > MAX_TEXT_BYTES) {
+            return "";
+        }
+        ByteBuffer content = content();
+        return new String(content.array(), content.position(), content.remaining(), StandardCharsets.UTF_8);
     }
 
-    /** Returns the source text of the last token. */
+    /** The string that was read last, in UTF-8. It shares the body's array unless it has escapes. */
+    ByteBuffer content() throws JsonException {
+        int length = tokenTo - tokenFrom - 2;
+        if (!escaped) {
+            return ByteBuffer.wrap(source, tokenFrom + 1, length);
+        }
+        ByteBuffer content = ByteBuffer.allocate(length);
+        walkString(content);
+        return content.flip();
+    }
+
+    /** Returns the source text of the last token, or its beginning. */
     String raw() {
-        return new String(source, tokenFrom, tokenTo - tokenFrom, StandardCharsets.UTF_8);
+        int length = tokenTo - tokenFrom;
+        String text = new String(source, tokenFrom, Math.min(length, MAX_TEXT_BYTES), StandardCharsets.UTF_8);
+        return length > MAX_TEXT_BYTES ? text + "..." : text;
     }
 
     int position() {
@@ -110,15 +129,16 @@ final class JsonTokens {
 
     private String place(int position) {
         int line = 1;
-        int lineFrom = from;
+        int column = 1;
         for (int i = from; i < position; i++) {
             if (source[i] == '\n') {
                 line++;
-                lineFrom = i + 1;
+                column = 1;
+            } else if ((source[i] & 0xc0) != 0x80) { // the first byte of a character
+                column++;
             }
         }
-        String before = new String(source, lineFrom, position - lineFrom, StandardCharsets.UTF_8);
-        return line + ":" + (before.codePointCount(0, before.length()) + 1);
+        return line + ":" + column;
     }
 
     private void skipSpace() {
@@ -148,37 +168,26 @@ final class JsonTokens {
         };
     }
 
-    private void readString() throws JsonException {
-        int textFrom = at + 1;
-        int i = textFrom;
-        boolean plain = true;
-        while (source[i] != '"' && source[i] != '\\') {
-            plain &= source[i] > 0;
-            i++;
-        }
-        if (plain && source[i] == '"') {
-            text = new String(source, textFrom, i - textFrom, StandardCharsets.ISO_8859_1);
-            at = i + 1;
-            return;
-        }
-        ByteArrayOutputStream unescaped = new ByteArrayOutputStream();
-        i = textFrom;
+    /** Validates the current string, copies its content if there is a target, and returns its exclusive end. */
+    private int walkString(@Nullable ByteBuffer target) throws JsonException {
+        escaped = false;
+        int i = tokenFrom + 1;
         while (source[i] != '"') {
-            int length = source[i] == '\\' ? unescape(i, unescaped) : character(i, unescaped);
+            if (source[i] == '\\') {
+                escaped = true;
+                i += unescape(i, target);
+                continue;
+            }
+            int length = utf8Length(i);
+            if (length == 0) {
+                throw syntax("invalid UTF-8 in string");
+            }
+            if (target != null) {
+                target.put(source, i, length);
+            }
             i += length;
         }
-        text = unescaped.toString(StandardCharsets.UTF_8);
-        at = i + 1;
-    }
-
-    /** Copies one UTF-8 character and returns its length. */
-    private int character(int at, ByteArrayOutputStream target) throws JsonException {
-        int length = utf8Length(at);
-        if (length == 0) {
-            throw syntax("invalid UTF-8 in string");
-        }
-        target.write(source, at, length);
-        return length;
+        return i + 1;
     }
 
     /** Returns the character's length in bytes; 0 for an invalid or overlong encoding. */
@@ -205,22 +214,19 @@ final class JsonTokens {
         return length;
     }
 
-    private int unescape(int at, ByteArrayOutputStream target) throws JsonException {
-        switch (source[at + 1]) {
-            case 'b' -> target.write('\b');
-            case 'f' -> target.write('\f');
-            case 'n' -> target.write('\n');
-            case 'r' -> target.write('\r');
-            case 't' -> target.write('\t');
-            case 'u' -> {
-                return unicode(at, target);
-            }
-            default -> target.write(source[at + 1]);
+    private int unescape(int at, @Nullable ByteBuffer target) throws JsonException {
+        byte letter = source[at + 1];
+        if (letter == 'u') {
+            return unicode(at, target);
+        }
+        if (target != null) {
+            int control = "bfnrt".indexOf(letter);
+            target.put(control < 0 ? letter : (byte) "\b\f\n\r\t".charAt(control));
         }
         return 2;
     }
 
-    private int unicode(int at, ByteArrayOutputStream target) throws JsonException {
+    private int unicode(int at, @Nullable ByteBuffer target) throws JsonException {
         int codePoint = hex(at + 2);
         int length = ESCAPE_BYTES;
         if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
@@ -236,7 +242,9 @@ final class JsonTokens {
             codePoint = Character.toCodePoint((char) codePoint, low);
             length += ESCAPE_BYTES;
         }
-        target.writeBytes(Character.toString(codePoint).getBytes(StandardCharsets.UTF_8));
+        if (target != null) {
+            target.put(Character.toString(codePoint).getBytes(StandardCharsets.UTF_8));
+        }
         return length;
     }
 

@@ -1,21 +1,20 @@
 package io.metastore.server.internal.services.gateway;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
-import com.google.protobuf.Message;
-import com.google.protobuf.UnsafeByteOperations;
 import io.metastore.server.internal.services.gateway.JsonTokens.Kind;
 import io.metastore.server.internal.services.gateway.MessageShape.Field;
+import io.metastore.server.internal.services.grpc.wire.Request;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.BitSet;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses JSON into a message with the rules and error texts of Go's protobuf with DiscardUnknown
+ * Converts JSON to an encoded message, without building its objects. It has the rules and error texts of Go's protobuf with DiscardUnknown
  * (Go: protobuf/encoding/protojson). It accepts proto or JSON field names, 64-bit numbers as
  * strings, either base64 alphabet with or without padding, and enums by name or number. Unknown
  * fields and enum names are skipped.
@@ -26,12 +25,12 @@ final class MessageReader {
     private static final long UINT32_MAX = 0xffff_ffffL;
 
     private final JsonTokens tokens;
-    private final int maxDepth;
+    private final MessageBytes target;
     private int depth;
 
-    private MessageReader(JsonTokens tokens, int maxDepth) {
+    private MessageReader(JsonTokens tokens, MessageBytes target) {
         this.tokens = tokens;
-        this.maxDepth = maxDepth;
+        this.target = target;
     }
 
     /** The message exceeds the nesting limit. */
@@ -46,22 +45,22 @@ final class MessageReader {
     /**
      * Reads a message.
      *
-     * @param maxDepth the nesting limit for messages
+     * @param maxBytes the size past which the message is only measured
      * @throws JsonException if the value does not match the message type
      */
-    static Message read(JsonValues.Value value, Message prototype, MessageShape shape, int maxDepth)
+    static MessageBytes read(JsonValues.Value value, MessageShape shape, int maxBytes)
             throws JsonException, TooDeepException {
-        Message.Builder builder = prototype.newBuilderForType();
-        new MessageReader(new JsonTokens(value), maxDepth).readMessage(builder, shape);
-        return builder.build();
+        MessageBytes target = new MessageBytes(value.to() - value.from(), maxBytes);
+        new MessageReader(new JsonTokens(value), target).readMessage(shape);
+        return target;
     }
 
-    private void readMessage(Message.Builder builder, MessageShape shape) throws JsonException, TooDeepException {
+    private void readMessage(MessageShape shape) throws JsonException, TooDeepException {
         if (tokens.next() != Kind.OBJECT) {
             throw tokens.unexpected();
         }
         depth++;
-        if (depth > maxDepth) {
+        if (depth > Request.MAX_MESSAGE_DEPTH) {
             throw new TooDeepException();
         }
         BitSet seen = new BitSet();
@@ -83,7 +82,7 @@ final class MessageReader {
                 continue;
             }
             if (descriptor.isRepeated()) {
-                readList(builder, field);
+                readList(field);
                 continue;
             }
             OneofDescriptor oneof = descriptor.getContainingOneof();
@@ -95,51 +94,71 @@ final class MessageReader {
                 }
                 seenOneofs.set(oneof.getIndex());
             }
-            Object value = readValue(builder, field);
-            if (value != null) {
-                builder.setField(descriptor, value);
-            }
+            readValue(field);
         }
         depth--;
     }
 
-    private void readList(Message.Builder builder, Field field) throws JsonException, TooDeepException {
+    private void readList(Field field) throws JsonException, TooDeepException {
         if (tokens.next() != Kind.ARRAY) {
             throw tokens.unexpected();
         }
+        if (field.descriptor().isPacked()) {
+            readPacked(field.descriptor());
+        }
         while (tokens.peek() != Kind.ARRAY_END) {
-            Object value = readValue(builder, field);
-            if (value != null) {
-                builder.addRepeatedField(field.descriptor(), value);
-            }
+            readValue(field);
         }
         tokens.next();
     }
 
-    /** Returns null if the value is skipped. */
-    private @Nullable Object readValue(Message.Builder parent, Field field) throws JsonException, TooDeepException {
-        if (!field.holdsMessages()) {
-            return readScalar(field.descriptor());
+    private void readPacked(FieldDescriptor field) throws JsonException {
+        long start = -1;
+        while (tokens.peek() != Kind.ARRAY_END) {
+            if (readScalar(field) instanceof Number number) {
+                start = start < 0 ? target.open(field.getNumber()) : start;
+                target.varint(number.longValue());
+            }
         }
-        Message.Builder builder = parent.newBuilderForField(field.descriptor());
-        readMessage(builder, field.messageShape());
-        return builder.build();
+        if (start >= 0) {
+            target.close(start);
+        }
     }
 
+    private void readValue(Field field) throws JsonException, TooDeepException {
+        FieldDescriptor descriptor = field.descriptor();
+        if (field.holdsMessages()) {
+            long start = target.open(descriptor.getNumber());
+            readMessage(field.messageShape());
+            target.close(start);
+            return;
+        }
+        Object value = readScalar(descriptor);
+        boolean keepsDefault = descriptor.hasPresence() || descriptor.isRepeated();
+        if (value instanceof ByteBuffer bytes && (keepsDefault || bytes.hasRemaining())) {
+            target.bytes(descriptor.getNumber(), bytes);
+        } else if (value instanceof Long number && (keepsDefault || number != 0)) {
+            target.number(descriptor.getNumber(), number);
+        }
+    }
+
+    /** Returns a {@code Long} or a {@code ByteBuffer}, or null if the value is skipped. */
     private @Nullable Object readScalar(FieldDescriptor field) throws JsonException {
         Kind kind = tokens.next();
         if (field.getType() == FieldDescriptor.Type.ENUM && kind == Kind.STRING) {
-            return field.getEnumType().findValueByName(tokens.text());
+            EnumValueDescriptor named = field.getEnumType().findValueByName(tokens.text());
+            return named == null ? null : (Object) (long) named.getNumber();
         }
         Object value =
                 switch (field.getType()) {
-                    case BOOL -> kind == Kind.TRUE ? Boolean.TRUE : kind == Kind.FALSE ? Boolean.FALSE : null;
-                    case STRING -> kind == Kind.STRING ? tokens.text() : null;
-                    case BYTES -> kind == Kind.STRING ? base64(tokens.text()) : null;
-                    case ENUM -> kind == Kind.NUMBER ? enumValue(field, tokens.raw()) : null;
+                    case BOOL -> kind == Kind.TRUE ? (Object) 1L : kind == Kind.FALSE ? (Object) 0L : null;
+                    case STRING -> kind == Kind.STRING ? tokens.content() : null;
+                    case BYTES -> kind == Kind.STRING ? base64(tokens.content()) : null;
+                    case ENUM ->
+                        kind == Kind.NUMBER ? narrow(number(kind), Integer.MIN_VALUE, Integer.MAX_VALUE) : null;
                     case INT32 -> narrow(number(kind), Integer.MIN_VALUE, Integer.MAX_VALUE);
                     case UINT32 -> narrow(number(kind), 0, UINT32_MAX);
-                    case INT64 -> signed(number(kind));
+                    case INT64 -> narrow(number(kind), Long.MIN_VALUE, Long.MAX_VALUE);
                     default -> unsigned(number(kind));
                 };
         if (value == null) {
@@ -154,12 +173,7 @@ final class MessageReader {
         return value;
     }
 
-    private static @Nullable EnumValueDescriptor enumValue(FieldDescriptor field, String number) {
-        Object value = narrow(JsonNumbers.integer(number), Integer.MIN_VALUE, Integer.MAX_VALUE);
-        return value == null ? null : field.getEnumType().findValueByNumberCreatingIfUnknown((Integer) value);
-    }
-
-    private @Nullable BigInteger number(Kind kind) {
+    private @Nullable BigInteger number(Kind kind) throws JsonException {
         return switch (kind) {
             case NUMBER -> JsonNumbers.integer(tokens.raw());
             case STRING -> JsonNumbers.integerIn(tokens.text());
@@ -172,11 +186,7 @@ final class MessageReader {
             return null;
         }
         long value = number.longValue();
-        return value < min || value > max ? null : (Object) (int) value;
-    }
-
-    private static @Nullable Object signed(@Nullable BigInteger number) {
-        return number == null || number.bitLength() >= Long.SIZE ? null : (Object) number.longValue();
+        return value < min || value > max ? null : (Object) value;
     }
 
     private static @Nullable Object unsigned(@Nullable BigInteger number) {
@@ -186,22 +196,28 @@ final class MessageReader {
     }
 
     /** Returns null if the text is not valid base64. */
-    private static @Nullable ByteString base64(String text) {
-        if (text.indexOf('\n') >= 0 || text.indexOf('\r') >= 0) {
-            return base64(text.replace("\n", "").replace("\r", ""), text.length() % 4 == 0);
+    private static @Nullable ByteBuffer base64(ByteBuffer text) {
+        boolean padded = text.remaining() % 4 == 0;
+        boolean urlSafe = false;
+        boolean hasPadding = false;
+        byte[] bytes = text.array();
+        int end = text.position();
+        // Only an escape gives a line break, so bytes move only in a copy of the body.
+        for (int at = end; at < text.limit(); at++) {
+            byte next = bytes[at];
+            urlSafe |= next == '-' || next == '_';
+            hasPadding |= next == '=';
+            if (next != '\n' && next != '\r') {
+                bytes[end++] = next;
+            }
         }
-        return base64(text, text.length() % 4 == 0);
-    }
-
-    private static @Nullable ByteString base64(String text, boolean padded) {
-        boolean urlSafe = text.indexOf('-') >= 0 || text.indexOf('_') >= 0;
+        text.limit(end);
         // Java always accepts unpadded text; Go only if the original length is not a multiple of four.
-        if (padded ? text.length() % 4 != 0 : text.indexOf('=') >= 0) {
+        if (padded ? text.remaining() % 4 != 0 : hasPadding) {
             return null;
         }
         try {
-            return UnsafeByteOperations.unsafeWrap(
-                    (urlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(text));
+            return (urlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(text);
         } catch (IllegalArgumentException malformed) {
             return null;
         }

@@ -1,19 +1,20 @@
 package io.metastore.server.internal.services.gateway;
 
+import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Drainable;
-import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryUse;
+import io.metastore.server.internal.services.grpc.wire.Request;
 import io.metastore.storage.internal.Refusal;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -53,25 +54,36 @@ final class ResponseMemory {
      * @throws ResponseTooLargeException if the response alone exceeds the memory limit
      * @throws io.metastore.api.EtcdException TOO_MANY_REQUESTS, if other responses hold too much memory
      */
-    Held read(InputStream response, PrototypeMarshaller<Message> type) throws IOException {
+    Held read(InputStream response, Message prototype) throws IOException {
         int size = response.available();
         if (size < LARGE_BYTES) {
-            return new Held(type.parse(response), 0);
+            return new Held(parse(response, prototype), 0);
         }
         long bytes = take(0, 2L * size);
         try {
             ByteString.Output copy = ByteString.newOutput(size);
             ((Drainable) response).drainTo(copy);
             ByteString encoded = copy.toByteString();
-            Message prototype = Objects.requireNonNull(type.getMessagePrototype());
             bytes = take(bytes, (long) VALUE_BYTES * values(encoded.newCodedInput(), prototype.getDescriptorForType()));
-            CodedInputStream input = encoded.newCodedInput();
-            input.enableAliasing(true); // no second copy of keys and values
-            return new Held(prototype.getParserForType().parseFrom(input), bytes);
+            return new Held(parse(encoded, prototype), bytes);
         } catch (IOException | RuntimeException | OutOfMemoryError failure) {
             give(bytes);
             throw failure;
         }
+    }
+
+    /** Parses a response without a charge. */
+    static Message parse(InputStream response, Message prototype) throws IOException {
+        byte[] encoded = new byte[response.available()];
+        ByteStreams.readFully(response, encoded);
+        return parse(UnsafeByteOperations.unsafeWrap(encoded), prototype);
+    }
+
+    private static Message parse(ByteString encoded, Message prototype) throws IOException {
+        CodedInputStream input = encoded.newCodedInput();
+        input.enableAliasing(true); // no second copy of keys and values
+        input.setRecursionLimit(Request.MAX_MESSAGE_DEPTH); // a response nests as deeply as its transaction
+        return prototype.getParserForType().parseFrom(input);
     }
 
     /** Adds to a response's charge and returns the sum. */

@@ -15,6 +15,7 @@ import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.WatchGrpc;
+import io.metastore.server.internal.services.grpc.wire.RawBytes;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,15 +54,10 @@ final class Routes {
     /**
      * A method and its message types.
      *
-     * @param prototype an empty request
-     * @param answers parses the method's responses
+     * @param answer an empty response
      */
     record Route(
-            MethodDescriptor<Message, InputStream> method,
-            Message prototype,
-            MethodDescriptor.PrototypeMarshaller<Message> answers,
-            MessageShape request,
-            MessageShape response) {
+            MethodDescriptor<byte[], InputStream> method, Message answer, MessageShape request, MessageShape response) {
         boolean clientStreams() {
             return !method.getType().clientSendsOneMessage();
         }
@@ -143,16 +139,14 @@ final class Routes {
     private static Route route(MethodDescriptor<?, ?> method, MessageShape.Shapes shapes) {
         @SuppressWarnings("unchecked") // generated methods use protobuf messages
         MethodDescriptor<Message, Message> typed = (MethodDescriptor<Message, Message>) method;
-        if (!(typed.getRequestMarshaller() instanceof MethodDescriptor.PrototypeMarshaller<Message> requests)
-                || !(typed.getResponseMarshaller() instanceof MethodDescriptor.PrototypeMarshaller<Message> answers)
-                || requests.getMessagePrototype() == null) {
+        if (!(typed.getResponseMarshaller() instanceof MethodDescriptor.PrototypeMarshaller<Message> answers)
+                || answers.getMessagePrototype() == null) {
             throw new IllegalStateException(method.getFullMethodName() + " has no prototype");
         }
         Descriptors.MethodDescriptor proto = protoOf(method);
         return new Route(
-                typed.toBuilder(requests, UNREAD).build(),
-                requests.getMessagePrototype(),
-                answers,
+                typed.toBuilder(RawBytes.MARSHALLER, UNREAD).build(),
+                answers.getMessagePrototype(),
                 shapes.of(proto.getInputType()),
                 shapes.of(proto.getOutputType()));
     }

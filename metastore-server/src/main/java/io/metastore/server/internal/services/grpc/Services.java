@@ -24,6 +24,7 @@ import io.metastore.server.internal.base.metrics.slowlog.SlowCalls;
 import io.metastore.server.internal.base.scheduler.FairLane;
 import io.metastore.server.internal.base.scheduler.ReadLane;
 import io.metastore.server.internal.net.admission.ConcurrencyLimit;
+import io.metastore.server.internal.net.admission.StreamAdmission;
 import io.metastore.server.internal.replication.ClientWrites;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Replica;
@@ -50,6 +51,7 @@ import io.metastore.server.internal.services.grpc.interceptor.CallChecks;
 import io.metastore.server.internal.services.grpc.interceptor.CallTracer;
 import io.metastore.server.internal.services.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.internal.services.grpc.interceptor.MetricsInterceptor;
+import io.metastore.server.internal.services.grpc.interceptor.QueuedRequests;
 import io.metastore.server.internal.services.grpc.interceptor.ReceiveLimit;
 import io.metastore.server.internal.services.grpc.interceptor.TokenWait;
 import io.metastore.server.internal.services.grpc.kv.KvService;
@@ -59,6 +61,7 @@ import io.metastore.server.internal.services.grpc.kv.RequestSampler;
 import io.metastore.server.internal.services.grpc.kv.UnaryCalls;
 import io.metastore.server.internal.services.grpc.lease.LeaseService;
 import io.metastore.server.internal.services.grpc.lease.RenewalWindows;
+import io.metastore.server.internal.services.grpc.wire.RequestMemory;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
 import io.metastore.storage.lease.ExpiryQueue;
@@ -162,7 +165,8 @@ public final class Services {
         Auditor audit = parts.observers().audit();
         MetricsInterceptor counted =
                 new MetricsInterceptor(calls, parts.observers().slow());
-        CallChecks checks = new CallChecks(parts.learner(), parts.leader(), sizeLimit(parts.config()));
+        RequestSizeLimit sizeLimit = sizeLimit(parts.config());
+        CallChecks checks = new CallChecks(parts.learner(), parts.leader(), sizeLimit);
         ReceiveLimit limit = new ReceiveLimit(checks);
         // The last interceptor is called first.
         ServerInterceptor[] outer = audit == null
@@ -172,12 +176,17 @@ public final class Services {
         AccessCheck accessWithCredentials = new AccessCheck(parts.access(), true);
 
         List<ServerServiceDefinition> services = new ArrayList<>();
-        others.forEach(service -> services.add(ServerInterceptors.intercept(service, counted)));
+        QueuedRequests queued = new QueuedRequests(parts.account(), sizeLimit);
+        others.forEach(service -> services.add(ServerInterceptors.intercept(service, counted, queued)));
         ClientWrites writes = new ClientWrites(parts.replica(), parts.config().requestTimeout());
         services.add(kvService(parts, checks, writes).definition());
         List<ServerServiceDefinition> usual = new ArrayList<>();
         usual.add(ServerInterceptors.intercept(
-                leaseService(parts, writes), ClientWrites::interceptRevoke, access, checks));
+                leaseService(parts, writes),
+                ClientWrites::interceptRevoke,
+                StreamAdmission::interceptRenewals,
+                access,
+                checks));
         for (BindableService service : Iterables.concat(
                 List.of(maintenanceService(parts), authService(parts)),
                 parts.extensions().services())) {
@@ -193,7 +202,8 @@ public final class Services {
                 new ElectionService(parts.self(), waiting))) {
             usual.add(ServerInterceptors.intercept(service, accessWithCredentials, checks));
         }
-        usual.forEach(service -> services.add(ReceiveLimit.takingAll(ServerInterceptors.intercept(service, outer))));
+        usual.forEach(service ->
+                services.add(ReceiveLimit.takingAll(ServerInterceptors.intercept(service, outer), sizeLimit)));
         if (parts.tokens() instanceof SimpleTokens) {
             TokenWait wait =
                     new TokenWait(parts.access(), parts.gate(), parts.replica().state()::appliedIndex, parts.leader());
@@ -222,7 +232,10 @@ public final class Services {
         Observers observers = parts.observers();
 
         ResponseBudget budget = new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
-        UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
+        RequestMemory requests =
+                new RequestMemory(parts.account(), sizeLimit(config), parts.limits()::maxOperationBytes);
+        UnaryCalls calls =
+                new UnaryCalls(checks, requests, budget, observers.calls(), observers.slow(), observers.audit());
         ReadGate keys = parts.gate().after(parts.extensions().upstream());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),

@@ -23,6 +23,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -262,6 +263,16 @@ class ConsoleTest {
         assertThat(post("api/children", "{\"prefix\":\"!\"}").body()).contains("prefix must be base64");
         assertThat(post("api/children", "{\"prefix\":[]}").body()).contains("prefix must be a string");
         assertThat(post("api/leases", "{\"from\":\"x\"}").body()).contains("from must be a 64-bit integer");
+        assertThat(post("api/children", "{\"x\":" + "[".repeat(300) + "]".repeat(300) + "}")
+                        .body())
+                .contains("at most 255 deep");
+        assertThat(post(
+                                "api/children",
+                                IntStream.range(0, 33)
+                                        .mapToObj(i -> "\"" + i + "\":0")
+                                        .collect(Collectors.joining(",", "{", "}")))
+                        .body())
+                .contains("more than 32 fields");
         assertThat(post("api/children", " ".repeat(100_000)).body()).contains("exceeds 65536 bytes");
     }
 

@@ -17,17 +17,24 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleDeleteRequest;
+import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
+import io.metastore.api.rpc.LeaseKeepAliveResponse;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.StatusRequest;
+import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.api.rpc.WatchCancelRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
@@ -37,6 +44,7 @@ import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
+import io.metastore.server.internal.services.grpc.wire.Request;
 import io.metastore.server.process.Eventually;
 import java.io.InputStream;
 import java.net.URI;
@@ -44,11 +52,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -178,7 +188,7 @@ class AdmissionTest {
 
         var renewals = open(LeaseGrpc.getLeaseKeepAliveMethod(), 500);
         var locks = open(LockGrpc.getLockMethod(), 500);
-        assertThat(renewals.get(499).status.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(renewals.get(0).status.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(locks.get(499).status.get().getDescription()).isEqualTo(EtcdError.TOO_MANY_REQUESTS.text());
         assertServesManyPuts();
 
@@ -186,6 +196,100 @@ class AdmissionTest {
         for (String use : List.of("watches", "keep_alives", "locks", "calls")) {
             awaitMetric("used_bytes", use, 0);
         }
+    }
+
+    /** jetcd 0.7.6 leaves the stream of each keepAliveOnce open. */
+    @Test
+    void leakedKeepAliveStreamsMakeWayForNewOnes() throws Exception {
+        start(Map.of());
+        long lease = grant();
+        ManagedChannel leaking = channel;
+        ManagedChannel other = member.connect();
+        channel = other;
+        var ofOtherConnection = assertRenews(lease);
+        channel = leaking;
+        try {
+            assertStatusIsServed();
+            // Its client stops reading, so the member stops reading too, and renewals stay unanswered.
+            var busy = new Call<>(LeaseGrpc.getLeaseKeepAliveMethod(), 1);
+            for (int i = 0; i < 20_000; i++) {
+                busy.call.sendMessage(
+                        LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+            }
+            var inUse = assertRenews(lease);
+            var leaked = assertRenews(lease);
+            for (int i = 0; i < 1000; i++) {
+                assertRenews(lease);
+                if (i % 100 == 0) {
+                    assertRenews(inUse, lease);
+                }
+            }
+
+            assertThat(leaked.status.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            busy.call.request(20_000);
+            for (int i = 0; i < 20_000; i++) {
+                assertThat(busy.responses.take().getTTL()).isEqualTo(600);
+            }
+            assertRenews(inUse, lease);
+            assertRenews(ofOtherConnection, lease);
+            awaitMetric("refusals_total", "keep_alives", 0);
+        } finally {
+            other.shutdownNow();
+        }
+    }
+
+    @Test
+    void transactionsWaitForTheMemoryOfTheirOperations() throws Exception {
+        start(Map.of());
+        // The first response is not read, and is larger than the stream's window.
+        var unread = new Call<>(
+                KVGrpc.getTxnMethod().toBuilder()
+                        .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+                        .build(),
+                0);
+        unread.call.sendMessage(wideTxn(25));
+        unread.call.halfClose();
+        awaitMetric("used_bytes", "operations", objectBytes(wideTxn(25)));
+
+        var kv = KVGrpc.newFutureStub(channel);
+        var waiting = IntStream.range(0, 4).mapToObj(i -> kv.txn(wideTxn(10))).toList();
+        var canceled = kv.txn(wideTxn(10));
+        kv.txn(wideTxn(1)).get();
+        assertThat(waiting).noneMatch(Future::isDone);
+        canceled.cancel(true);
+
+        assertThat(Futures.allAsList(waiting).get()).allMatch(response -> response.getResponsesCount() == 10);
+        awaitMetric("used_bytes", "operations", 0);
+    }
+
+    @Test
+    void transactionThatNoWaitWouldMakeFitIsRefusedWithTheCause() throws Exception {
+        start(Map.of());
+        var kv = KVGrpc.newBlockingStub(channel);
+        TxnRequest compares = TxnRequest.newBuilder()
+                .addAllCompare(Collections.nCopies(700_000, Compare.getDefaultInstance()))
+                .build();
+
+        assertThatThrownBy(() -> kv.txn(compares))
+                .hasMessageContainingAll("RESOURCE_EXHAUSTED", "too many operations", "--memory-budget");
+        assertThat(kv.txn(wideTxn(40)).getResponsesCount()).isEqualTo(40);
+    }
+
+    @Test
+    void listsOfOtherRequestsAreBoundedToo() throws Exception {
+        start(Map.of());
+        var cluster = ClusterGrpc.newBlockingStub(channel);
+        var letters = MemberUpdateRequest.newBuilder().addAllPeerURLs(Collections.nCopies(1000, "a"));
+        var urls = MemberUpdateRequest.newBuilder().addAllPeerURLs(Collections.nCopies(1000, "http://a:1"));
+        assertThatThrownBy(() -> cluster.memberUpdate(letters.build())).hasMessageContaining("too many values");
+        assertThatThrownBy(() -> cluster.memberUpdate(urls.build())).hasMessageContaining("member not found");
+
+        var stream = watch(KEY, 10);
+        stream.call.sendMessage(createWithFilters(10_000));
+        assertThat(stream.responses.take().getCreated()).isTrue();
+        stream.call.sendMessage(createWithFilters(MEGABYTE));
+        assertThat(stream.status.get().getDescription()).isEqualTo(EtcdError.TOO_MANY_REQUESTS.text());
+        awaitMetric("used_bytes", "buffered_input", 0);
     }
 
     @Test
@@ -358,10 +462,41 @@ class AdmissionTest {
     }
 
     /** Leaves the stream open. */
-    private void assertRenews(long lease) throws InterruptedException {
-        var renewal = new Call<>(LeaseGrpc.getLeaseKeepAliveMethod(), 1);
-        renewal.call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
-        assertThat(renewal.responses.take().getTTL()).isEqualTo(600);
+    private Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse> assertRenews(long lease) throws InterruptedException {
+        var stream = new Call<>(LeaseGrpc.getLeaseKeepAliveMethod(), 100);
+        assertRenews(stream, lease);
+        return stream;
+    }
+
+    private static void assertRenews(Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, long lease)
+            throws InterruptedException {
+        stream.call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+        assertThat(stream.responses.take().getTTL()).isEqualTo(600);
+    }
+
+    /** Nested reads, within the limit on operations: {@code width} cubed of them. */
+    private static TxnRequest wideTxn(int width) {
+        RequestOp.Builder operation =
+                RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(KEY));
+        for (int level = 0; level < 3; level++) {
+            operation.setRequestTxn(
+                    TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(width, operation.build())));
+        }
+        return operation.getRequestTxn();
+    }
+
+    private static long objectBytes(TxnRequest txn) {
+        return Request.marshaller(MethodDescriptor.MethodType.UNARY, txn)
+                .parse(txn.toByteString().newInput())
+                .unparsed()
+                .objectBytes();
+    }
+
+    private static WatchRequest createWithFilters(int filters) {
+        return WatchRequest.newBuilder()
+                .setCreateRequest(
+                        WatchCreateRequest.newBuilder().setKey(KEY).addAllFiltersValue(Collections.nCopies(filters, 0)))
+                .build();
     }
 
     private void assertServesManyPuts() throws Exception {
@@ -456,7 +591,9 @@ class AdmissionTest {
         Call(MethodDescriptor<Q, R> method, int responsesToRead) {
             call = channel.newCall(method, CallOptions.DEFAULT);
             call.start(this, new Metadata());
-            call.request(responsesToRead);
+            if (responsesToRead > 0) {
+                call.request(responsesToRead);
+            }
         }
 
         @Override

@@ -117,14 +117,24 @@ class BodyMemoryTest {
         assertThat(beginFrame().isOpen()).isTrue();
     }
 
-    /** The gateway frees the memory without waiting for the response or the connection's next request. */
+    /** The service holds the message, which has three quarters of the body's size. */
     @Test
-    void completeRequestReleasesItsMemory() {
-        for (int i = 0; i < 5; i++) {
-            EmbeddedChannel connection = begin();
-            connection.writeInbound(new DefaultLastHttpContent(Unpooled.copiedBuffer("\"}", US_ASCII)));
+    void completeRequestIsChargedForItsMessageUntilTheCallEnds() {
+        EmbeddedChannel first = complete();
+        assertThat(first.outboundMessages()).isEmpty();
+        assertThat(complete().outboundMessages()).isEmpty();
+        assertThat(complete().<FullHttpResponse>readOutbound().content().toString(UTF_8))
+                .contains("too many requests");
 
-            assertThat(connection.outboundMessages()).isEmpty();
-        }
+        first.finishAndReleaseAll();
+        assertThat(complete().outboundMessages()).isEmpty();
+    }
+
+    private EmbeddedChannel complete() {
+        EmbeddedChannel connection = new EmbeddedChannel(new GatewayHandler(parts));
+        connection.writeInbound(new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/v3/kv/put"));
+        String body = "{\"key\":\"" + "A".repeat(120 * KIB) + "\"}";
+        connection.writeInbound(new DefaultLastHttpContent(Unpooled.copiedBuffer(body, US_ASCII)));
+        return connection;
     }
 }

@@ -69,6 +69,26 @@ class GatewayTest {
     }
 
     @Test
+    void nestedWriteGetsItsResponseOrHasNoEffect() throws Exception {
+        try (RawHttp http = connect()) {
+            for (int levels : new int[] {129, 151, 2000}) {
+                assertThat(http.post("/v3/kv/txn", nestedPut(levels)).body()).contains("too many operations");
+            }
+            assertThat(http.post("/v3/kv/range", "{\"key\":\"YQ==\"}").body()).doesNotContain("kvs");
+
+            Response deepest = http.post("/v3/kv/txn", nestedPut(128));
+            assertThat(deepest.status()).isEqualTo(200);
+            assertThat(deepest.body()).contains("response_put");
+        }
+    }
+
+    private static String nestedPut(int levels) {
+        return "{\"success\":[{\"requestTxn\":".repeat(levels - 1)
+                + "{\"success\":[{\"requestPut\":{\"key\":\"YQ==\"}}]}"
+                + "}]}".repeat(levels - 1);
+    }
+
+    @Test
     void putAndGetShareAConnection() throws Exception {
         try (RawHttp http = connect()) {
             Response put = http.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}");

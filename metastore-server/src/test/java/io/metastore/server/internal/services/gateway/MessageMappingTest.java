@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.metastore.api.rpc.AuthUserListResponse;
@@ -19,6 +20,7 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.server.internal.services.grpc.wire.Request;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Random;
@@ -34,9 +36,18 @@ class MessageMappingTest {
 
     private static Message read(Message prototype, byte[] json) throws Exception {
         JsonValues.Value value = valueOf(json);
-        return value == null
-                ? prototype
-                : MessageReader.read(value, prototype, SHAPES.of(prototype.getDescriptorForType()), 300);
+        if (value == null) {
+            return prototype;
+        }
+        byte[] encoded = MessageReader.read(value, SHAPES.of(prototype.getDescriptorForType()), 1 << 20)
+                .toArray();
+        CodedInputStream input = CodedInputStream.newInstance(encoded);
+        input.setRecursionLimit(Request.MAX_MESSAGE_DEPTH);
+        Message message = prototype.getParserForType().parseFrom(input);
+        assertThat(message.getSerializedSize())
+                .as("size limits apply to the shortest encoding")
+                .isEqualTo(encoded.length);
+        return message;
     }
 
     private static JsonValues.@Nullable Value valueOf(byte[] json) throws JsonException {

@@ -4,7 +4,6 @@ import com.google.protobuf.MessageLite;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -12,14 +11,21 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import io.metastore.server.internal.services.grpc.wire.GrpcErrors;
+import io.metastore.server.internal.base.memory.RequestSizeLimit;
 import io.metastore.server.internal.services.grpc.wire.Request;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /** Applies {@link CallChecks#checkMessage} to services that use generated stubs. */
 public final class ReceiveLimit implements ServerInterceptor {
+    /** The objects of a list of valid URLs take at most this many times their bytes, which the transport has reserved. */
+    private static final int MAX_GROWTH = 6;
+
+    private static final Status TOO_MANY_VALUES =
+            Status.INVALID_ARGUMENT.withDescription("metastore: request has too many values for its size");
+
     private final CallChecks checks;
 
     public ReceiveLimit(CallChecks checks) {
@@ -32,7 +38,10 @@ public final class ReceiveLimit implements ServerInterceptor {
      */
     private record Unreadable(Status why) {}
 
-    private record Reader<Q>(MethodType type, MethodDescriptor.Marshaller<Q> messages)
+    private record Reader<Q>(
+            MethodDescriptor.Marshaller<Q> messages,
+            MethodDescriptor.Marshaller<Request<MessageLite>> requests,
+            RequestSizeLimit sizeLimit)
             implements MethodDescriptor.Marshaller<Q> {
         @Override
         public InputStream stream(Q request) {
@@ -40,14 +49,21 @@ public final class ReceiveLimit implements ServerInterceptor {
         }
 
         @Override
+        @SuppressWarnings("unchecked") // the interceptor rejects every Unreadable
         public Q parse(InputStream stream) {
-            try {
-                return messages.parse(stream);
-            } catch (RuntimeException failure) {
-                @SuppressWarnings("unchecked") // the interceptor rejects every Unreadable
-                Q unreadable = (Q) (Object) new Unreadable(GrpcErrors.unreadable(type, failure));
-                return unreadable;
+            Request<MessageLite> request = admitted(requests.parse(stream));
+            MessageLite message = request.message();
+            return (Q) (message == null ? new Unreadable(request.why()) : message);
+        }
+
+        private Request<MessageLite> admitted(Request<MessageLite> request) {
+            Status tooLarge = sizeLimit.check(request.bytes());
+            if (tooLarge != null) {
+                return request.refused(tooLarge);
             }
+            return request.heapBytes() > (1L + MAX_GROWTH) * request.bytes()
+                    ? request.refused(TOO_MANY_VALUES)
+                    : request.parsed();
         }
     }
 
@@ -56,10 +72,10 @@ public final class ReceiveLimit implements ServerInterceptor {
      * have. gRPC would otherwise fail each such call with an unhelpful status and log a stack
      * trace.
      */
-    public static ServerServiceDefinition takingAll(ServerServiceDefinition service) {
+    public static ServerServiceDefinition takingAll(ServerServiceDefinition service, RequestSizeLimit sizeLimit) {
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
         for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-            methods.add(takingAll(method));
+            methods.add(takingAll(method, sizeLimit));
         }
         ServiceDescriptor known = service.getServiceDescriptor();
         ServiceDescriptor.Builder descriptor =
@@ -70,11 +86,14 @@ public final class ReceiveLimit implements ServerInterceptor {
         return definition.build();
     }
 
-    private static <Q, R> ServerMethodDefinition<Q, R> takingAll(ServerMethodDefinition<Q, R> method) {
+    private static <Q, R> ServerMethodDefinition<Q, R> takingAll(
+            ServerMethodDefinition<Q, R> method, RequestSizeLimit sizeLimit) {
         MethodDescriptor<Q, R> known = method.getMethodDescriptor();
-        MethodDescriptor<Q, R> descriptor = known.toBuilder(
-                        new Reader<>(known.getType(), known.getRequestMarshaller()), known.getResponseMarshaller())
-                .build();
+        var messages = (MethodDescriptor.PrototypeMarshaller<Q>) known.getRequestMarshaller();
+        MessageLite prototype = (MessageLite) Objects.requireNonNull(messages.getMessagePrototype());
+        Reader<Q> reader = new Reader<>(messages, Request.marshaller(known.getType(), prototype, false), sizeLimit);
+        MethodDescriptor<Q, R> descriptor =
+                known.toBuilder(reader, known.getResponseMarshaller()).build();
         return ServerMethodDefinition.create(descriptor, method.getServerCallHandler());
     }
 

@@ -294,6 +294,9 @@ public final class KvService {
         if (traffic != null && traffic.isDue()) {
             traffic.txn(request, callerOf(answer));
         }
+        if (!TxnKind.isReadOnly(request)) {
+            answer.chargeUntilAnswered();
+        }
         Command command = new Command.Txn(request);
         CompletableFuture<Void> delay = space.delay(command);
         if (delay == null) {

@@ -17,6 +17,7 @@ import io.metastore.server.internal.base.metrics.slowlog.CallTimes;
 import io.metastore.server.internal.base.metrics.slowlog.SlowCalls;
 import io.metastore.server.internal.base.scheduler.ClientConnection;
 import io.metastore.server.internal.net.transport.CallOrigin;
+import io.metastore.server.internal.replication.LoopContext;
 import io.metastore.server.internal.replication.Requester;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.auth.Credentials;
@@ -28,6 +29,7 @@ import io.metastore.server.internal.services.grpc.interceptor.MetricsInterceptor
 import io.metastore.server.internal.services.grpc.wire.EncodedResponse;
 import io.metastore.server.internal.services.grpc.wire.GrpcErrors;
 import io.metastore.server.internal.services.grpc.wire.Request;
+import io.metastore.server.internal.services.grpc.wire.RequestMemory;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
@@ -45,6 +47,7 @@ public final class UnaryCalls {
     private static final long MEMORY_WAIT_SECONDS = 10;
 
     private final CallChecks checks;
+    private final RequestMemory requests;
     private final ResponseBudget budget;
     private final CallMetrics metrics;
     private final SlowCalls slow;
@@ -56,11 +59,17 @@ public final class UnaryCalls {
      * @param audit null if auditing is disabled
      */
     public UnaryCalls(
-            CallChecks checks, ResponseBudget budget, CallMetrics metrics, SlowCalls slow, @Nullable Auditor audit) {
+            CallChecks checks,
+            RequestMemory requests,
+            ResponseBudget budget,
+            CallMetrics metrics,
+            SlowCalls slow,
+            @Nullable Auditor audit) {
         this.metrics = metrics;
         this.slow = slow;
         this.audit = audit;
         this.version = new ClientVersionHeader(metrics.clients());
+        this.requests = requests;
         this.budget = budget;
         this.checks = checks;
     }
@@ -82,6 +91,8 @@ public final class UnaryCalls {
         // Bytes taken from the budget; negative once the call has ended.
         private long held;
         private volatile @Nullable CompletableFuture<Void> reservation;
+        private RequestMemory.@Nullable Charge operations;
+        private boolean holdsOperations;
 
         Answer(
                 ServerCall<?, EncodedResponse> call,
@@ -146,7 +157,23 @@ public final class UnaryCalls {
             return caller;
         }
 
+        /**
+         * Keeps the request's operations charged until {@link #reply} or {@link #fail}, one of which must follow. A proposal
+         * holds them even after its client has canceled the call.
+         */
+        void chargeUntilAnswered() {
+            holdsOperations = operations != null && operations.retain();
+        }
+
+        private void answered() {
+            if (holdsOperations && operations != null) {
+                holdsOperations = false;
+                operations.release();
+            }
+        }
+
         void reply(EncodedResponse reply) {
+            answered();
             if (call.isCancelled()) {
                 return;
             }
@@ -243,6 +270,7 @@ public final class UnaryCalls {
         }
 
         void fail(Throwable failure) {
+            answered();
             if (!call.isCancelled()) {
                 Status status = GrpcErrors.statusOf(failure);
                 closed = true;
@@ -318,6 +346,7 @@ public final class UnaryCalls {
         private boolean refused;
         private @Nullable Request<Q> request;
         private @Nullable Answer answer;
+        private RequestMemory.@Nullable Charge operations;
         private boolean tooMany;
 
         UnaryListener(
@@ -349,6 +378,42 @@ public final class UnaryCalls {
                 close(Status.INTERNAL.withDescription("a unary call takes exactly one request message"));
                 return;
             }
+            Request.Unparsed<Q> unparsed = whole.unparsed();
+            if (unparsed == null) {
+                serve(whole);
+            } else {
+                reserveAndServe(unparsed);
+            }
+        }
+
+        private void reserveAndServe(Request.Unparsed<Q> unparsed) {
+            Status rejection = requests.refusal(unparsed);
+            if (rejection != null) {
+                close(rejection);
+                return;
+            }
+            LoopContext loop = LoopContext.current();
+            // A caller without an event loop is the host of an embedded member, whose requests never wait.
+            RequestMemory.Charge charge =
+                    loop == null ? requests.charge(unparsed) : requests.reserve(clientOf(call, headers), unparsed);
+            operations = charge;
+            Runnable parseAndServe = () -> {
+                if (charge.retain()) {
+                    try {
+                        serve(unparsed.parse().get());
+                    } finally {
+                        charge.release();
+                    }
+                }
+            };
+            if (loop == null || charge.granted().isDone()) {
+                parseAndServe.run();
+            } else {
+                var unused = charge.granted().thenRunAsync(Context.current().wrap(parseAndServe), loop);
+            }
+        }
+
+        private void serve(Request<Q> whole) {
             Status rejection = checks.checkMessage(whole);
             if (rejection != null) {
                 close(rejection);
@@ -364,6 +429,7 @@ public final class UnaryCalls {
                 return;
             }
             Answer newAnswer = new Answer(call, headers, whole, UnaryCalls.this, counters, start, record);
+            newAnswer.operations = operations;
             answer = newAnswer;
             try {
                 method.accept(message, newAnswer);
@@ -389,6 +455,9 @@ public final class UnaryCalls {
         private void end() {
             if (answer != null) {
                 answer.ended();
+            }
+            if (operations != null) {
+                operations.release();
             }
         }
 

@@ -1,7 +1,9 @@
 package io.metastore.server.internal.services.grpc.wire;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
@@ -14,24 +16,59 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A received request: the parsed message or the reason for rejecting it. If the marshaller threw
- * instead, the call would fail with an unhelpful status.
- * @param message null if rejected
- * @param refusal null if accepted
+ * A received request: the parsed message, the reason for rejecting it, or bytes that wait for memory. If the marshaller threw
+ * instead, the call would fail with an unhelpful status. Unknown fields are discarded.
+ * @param message null if rejected or unparsed
+ * @param refusal null unless rejected
  * @param bytes the size on the wire
+ * @param unparsed set if the message's objects need a reservation
  */
 public record Request<Q extends MessageLite>(
-        @Nullable Q message, @Nullable Status refusal, int bytes) {
+        @Nullable Q message,
+        @Nullable Status refusal,
+        int bytes,
+        @Nullable Unparsed<Q> unparsed) {
     /**
      * A transaction within the operation limit can nest messages this deep, which the Java stack
      * can handle.
      */
-    private static final int MAX_MESSAGE_DEPTH = 300;
+    public static final int MAX_MESSAGE_DEPTH = 300;
 
-    private static final String TOO_DEEP = "too many levels of nesting";
+    static final String TOO_DEEP = "too many levels of nesting";
+
+    /** Fewer objects need no reservation: the fixed amount of memory reserved for each open call covers them. */
+    private static final int MAX_UNRESERVED_BYTES = 2 << 10;
+
+    /**
+     * A request that is not parsed yet.
+     *
+     * @param bytes the size on the wire
+     * @param objectBytes the heap that parsing adds
+     */
+    public record Unparsed<Q extends MessageLite>(int bytes, long objectBytes, Supplier<Request<Q>> parse) {}
+
+    public Request(@Nullable Q message, @Nullable Status refusal, int bytes) {
+        this(message, refusal, bytes, null);
+    }
+
+    /** Parses the request if that is still to do. The caller has reserved the memory. */
+    public Request<Q> parsed() {
+        return unparsed == null ? this : unparsed.parse().get();
+    }
+
+    /** Rejects the request, and drops its content. */
+    public Request<Q> refused(Status why) {
+        return new Request<>(null, why, bytes);
+    }
+
+    /** The heap that the request takes once it is parsed, without objects that need no reservation. */
+    public long heapBytes() {
+        return bytes + (unparsed == null ? 0 : unparsed.objectBytes());
+    }
 
     /**
      * The reason for the rejection.
@@ -43,8 +80,15 @@ public record Request<Q extends MessageLite>(
     /** Reads the requests of a method of this type. Byte fields share the request's array. */
     public static <Q extends MessageLite> MethodDescriptor.Marshaller<Request<Q>> marshaller(
             MethodType type, Q prototype) {
+        return marshaller(type, prototype, true);
+    }
+
+    /** @param aliasing false if the member may keep a byte field, which would then pin the whole request */
+    public static <Q extends MessageLite> MethodDescriptor.Marshaller<Request<Q>> marshaller(
+            MethodType type, Q prototype, boolean aliasing) {
         @SuppressWarnings("unchecked") // a message's parser returns the same type
-        Parser<Q> parser = (Parser<Q>) prototype.getParserForType();
+        Parser<Q> parser = (Parser<Q>) DiscardUnknownFieldsParser.wrap(((Message) prototype).getParserForType());
+        RequestShape shape = RequestShape.of(prototype);
         return new MethodDescriptor.Marshaller<>() {
             @Override
             public InputStream stream(Request<Q> request) {
@@ -59,7 +103,17 @@ public record Request<Q extends MessageLite>(
                 } catch (IOException | RuntimeException unreadable) {
                     return new Request<>(null, GrpcErrors.unreadable(type, unreadable), 0);
                 }
-                return parsed(type, parser, bytes);
+                long objectBytes;
+                try {
+                    objectBytes = shape == null ? 0 : shape.objectBytes(bytes);
+                } catch (IOException malformed) {
+                    return new Request<>(null, refusalOf(type, malformed), bytes.length);
+                }
+                if (objectBytes <= MAX_UNRESERVED_BYTES) {
+                    return decode(type, parser, bytes, aliasing);
+                }
+                Supplier<Request<Q>> later = () -> decode(type, parser, bytes, aliasing);
+                return new Request<>(null, null, bytes.length, new Unparsed<>(bytes.length, objectBytes, later));
             }
         };
     }
@@ -78,9 +132,10 @@ public record Request<Q extends MessageLite>(
         return bytes;
     }
 
-    private static <Q extends MessageLite> Request<Q> parsed(MethodType type, Parser<Q> parser, byte[] bytes) {
+    private static <Q extends MessageLite> Request<Q> decode(
+            MethodType type, Parser<Q> parser, byte[] bytes, boolean aliasing) {
         CodedInputStream input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-        input.enableAliasing(true);
+        input.enableAliasing(aliasing);
         input.setRecursionLimit(MAX_MESSAGE_DEPTH);
         try {
             Q message = parser.parseFrom(input);
@@ -95,7 +150,7 @@ public record Request<Q extends MessageLite>(
      * A transaction that exceeds the nesting limit is reported as having too many operations,
      * whatever the operation limit.
      */
-    private static Status refusalOf(MethodType type, InvalidProtocolBufferException malformed) {
+    private static Status refusalOf(MethodType type, IOException malformed) {
         String why = String.valueOf(malformed.getMessage());
         return why.contains(TOO_DEEP) ? EtcdError.TOO_MANY_OPS.status() : GrpcErrors.unreadable(type, malformed);
     }

@@ -22,6 +22,7 @@ import io.metastore.server.config.SlowThresholds;
 import io.metastore.server.internal.base.auth.NoTokens;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryUse;
+import io.metastore.server.internal.base.memory.RequestSizeLimit;
 import io.metastore.server.internal.base.metrics.CallMetrics;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.base.metrics.RequestMetrics;
@@ -36,6 +37,7 @@ import io.metastore.server.internal.services.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.internal.services.grpc.kv.UnaryCalls.Answer;
 import io.metastore.server.internal.services.grpc.wire.EncodedResponse;
 import io.metastore.server.internal.services.grpc.wire.Request;
+import io.metastore.server.internal.services.grpc.wire.RequestMemory;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
 import io.metastore.storage.auth.AuthChange;
@@ -69,6 +71,7 @@ class ReadCallsTest {
     private final ResponseBudget budget = new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES);
     private final UnaryCalls calls = new UnaryCalls(
             new CallChecks(() -> false, new LeaderMonitor(() -> true), 1 << 20),
+            new RequestMemory(new MemoryAccount(0), new RequestSizeLimit(1 << 20, 1 << 20), () -> 1 << 20),
             budget,
             new CallMetrics(new Metrics(), false),
             new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),

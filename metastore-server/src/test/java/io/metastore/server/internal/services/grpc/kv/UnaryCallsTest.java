@@ -13,6 +13,7 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.config.SlowThresholds;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryUse;
+import io.metastore.server.internal.base.memory.RequestSizeLimit;
 import io.metastore.server.internal.base.metrics.CallMetrics;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.base.metrics.slowlog.SlowApplies;
@@ -24,6 +25,7 @@ import io.metastore.server.internal.services.grpc.interceptor.CallChecks;
 import io.metastore.server.internal.services.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.internal.services.grpc.wire.EncodedResponse;
 import io.metastore.server.internal.services.grpc.wire.Request;
+import io.metastore.server.internal.services.grpc.wire.RequestMemory;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
@@ -43,6 +45,7 @@ class UnaryCallsTest {
                             EncodedResponse.MARSHALLER)
                     .build();
 
+    private final MemoryAccount requests = new MemoryAccount(400_000);
     private boolean leaderKnown = true;
     private boolean learner;
     private UnaryCalls calls = callsWith(null);
@@ -50,6 +53,7 @@ class UnaryCallsTest {
     private UnaryCalls callsWith(Auditor auditor) {
         return new UnaryCalls(
                 new CallChecks(() -> learner, new LeaderMonitor(() -> leaderKnown), 1 << 20),
+                new RequestMemory(requests, new RequestSizeLimit(1 << 20, 1 << 20), () -> 1 << 20),
                 new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES),
                 new CallMetrics(new Metrics(), false),
                 new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),
@@ -104,6 +108,26 @@ class UnaryCallsTest {
         listener.onMessage(new Request<>(RangeRequest.getDefaultInstance(), null, 0));
         listener.onHalfClose();
         return listener;
+    }
+
+    /** The proposal of a canceled write still holds its operations. */
+    @Test
+    void canceledWriteStaysChargedUntilItsOutcome() {
+        List<UnaryCalls.Answer> writes = new ArrayList<>();
+        var write = calls.handler(RANGE, (request, answer) -> {
+            answer.chargeUntilAnswered();
+            writes.add(answer);
+        });
+        var listener = write.startCall(new Call(), new Metadata());
+        var parsed = new Request<>(RangeRequest.getDefaultInstance(), null, 0);
+        listener.onMessage(new Request<>(null, null, 0, new Request.Unparsed<>(0, 5_000, () -> parsed)));
+        listener.onHalfClose();
+
+        listener.onCancel();
+        assertThat(requests.share(MemoryUse.OPERATIONS).held()).isEqualTo(5_000);
+
+        writes.get(0).fail(Status.CANCELLED.asRuntimeException());
+        assertThat(requests.share(MemoryUse.OPERATIONS).held()).isZero();
     }
 
     /** Thousands of small unread responses can exhaust memory too. */

@@ -1,0 +1,82 @@
+package io.metastore.server.internal.services.grpc.wire;
+
+import io.grpc.Status;
+import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.base.memory.MemoryUse;
+import io.metastore.server.internal.base.memory.RequestSizeLimit;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reserves memory for the objects of a {@linkplain Request#unparsed transaction} before they are built. It has its own share,
+ * because the transaction waits while it holds the memory for its bytes. Thread-safe.
+ */
+public final class RequestMemory {
+    private final MemoryAccount.Share share;
+    private final RequestSizeLimit sizeLimit;
+    private final LongSupplier maxObjectBytes;
+
+    /** @param maxObjectBytes the limit for one request */
+    public RequestMemory(MemoryAccount account, RequestSizeLimit sizeLimit, LongSupplier maxObjectBytes) {
+        this.share = account.share(MemoryUse.OPERATIONS);
+        this.sizeLimit = sizeLimit;
+        this.maxObjectBytes = maxObjectBytes;
+    }
+
+    /** Returns the status that rejects a request however long it waits, or null. */
+    public @Nullable Status refusal(Request.Unparsed<?> request) {
+        Status tooLarge = sizeLimit.check(request.bytes());
+        long limit = maxObjectBytes.getAsLong();
+        if (tooLarge != null || request.objectBytes() <= limit) {
+            return tooLarge;
+        }
+        return Status.RESOURCE_EXHAUSTED.withDescription(String.format(
+                Locale.ROOT,
+                "metastore: transaction has too many operations for the smallest member's memory (%d vs. %d bytes);"
+                        + " split it, or raise --memory-budget",
+                request.objectBytes(),
+                limit));
+    }
+
+    /** Queues the request. Clients take turns. */
+    public Charge reserve(Object client, Request.Unparsed<?> request) {
+        return new Charge(share.acquire(client, request.objectBytes()), request.objectBytes());
+    }
+
+    /** Records a request that cannot wait, whether or not it fits. */
+    public Charge charge(Request.Unparsed<?> request) {
+        share.charge(request.objectBytes());
+        return new Charge(CompletableFuture.completedFuture(null), request.objectBytes());
+    }
+
+    /** The memory of one request, or its place in the queue. It starts with one holder, and ends when the last has released it. */
+    public final class Charge {
+        private final CompletableFuture<Void> granted;
+        private final long bytes;
+        private final AtomicInteger holders = new AtomicInteger(1);
+
+        private Charge(CompletableFuture<Void> granted, long bytes) {
+            this.granted = granted;
+            this.bytes = bytes;
+        }
+
+        /** Completes when the request may be parsed. */
+        public CompletableFuture<Void> granted() {
+            return granted;
+        }
+
+        /** Adds a holder, or returns false if the charge has ended. */
+        public boolean retain() {
+            return holders.updateAndGet(count -> count == 0 ? 0 : count + 1) > 0;
+        }
+
+        public void release() {
+            if (holders.decrementAndGet() == 0 && !granted.cancel(false)) {
+                share.release(bytes);
+            }
+        }
+    }
+}

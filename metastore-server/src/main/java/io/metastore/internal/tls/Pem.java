@@ -126,7 +126,7 @@ public final class Pem {
 
     /** Text outside the blocks may have any encoding. */
     private static String textOf(byte[] file) {
-        return new String(file, TextFiles.charsetOf(file));
+        return TextFiles.decodeLeniently(file);
     }
 
     /**

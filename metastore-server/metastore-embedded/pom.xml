@@ -218,6 +218,10 @@
                   <shadedPattern>io.metastore.shaded.org.bouncycastle.</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>org.jose4j.</pattern>
+                  <shadedPattern>io.metastore.shaded.org.jose4j.</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>org.jctools.</pattern>
                   <shadedPattern>io.metastore.shaded.org.jctools.</shadedPattern>
                 </relocation>

@@ -1,23 +1,26 @@
 package io.metastore.server.internal.base.auth;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.StringValue;
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
-import com.google.protobuf.util.JsonFormat;
 import io.metastore.api.EtcdError;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.Key;
+import java.security.interfaces.RSAPublicKey;
+import java.security.spec.PSSParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Base64;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jose4j.base64url.Base64Url;
+import org.jose4j.jca.ProviderContext;
+import org.jose4j.jwa.AlgorithmConstraints;
+import org.jose4j.jwa.AlgorithmConstraints.ConstraintType;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.jwt.JwtClaims;
+import org.jose4j.jwt.consumer.InvalidJwtException;
+import org.jose4j.jwx.HeaderParameterNames;
+import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +30,6 @@ import org.jspecify.annotations.Nullable;
  * change of users or roles.
  */
 public final class JwtTokens implements Tokens {
-    private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
-    private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
     /** Verified tokens are cached, because checking a signature takes longer than serving a request. */
     private static final int MAX_VERIFIED = 1_000;
 
@@ -37,7 +38,7 @@ public final class JwtTokens implements Tokens {
     private final Key verifier;
     private final Duration ttl;
     private final InstantSource clock;
-    private final String header;
+
     private final Map<String, Claims> verified = new ConcurrentHashMap<>();
 
     /** The claims of a token with a valid signature. */
@@ -54,11 +55,6 @@ public final class JwtTokens implements Tokens {
         this.verifier = verifier;
         this.ttl = ttl;
         this.clock = clock;
-        this.header = encoded("{\"alg\":\"%s\",\"typ\":\"JWT\"}".formatted(algorithm.jwtName()));
-    }
-
-    private static String encoded(String json) {
-        return ENCODER.encodeToString(json.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
@@ -71,19 +67,27 @@ public final class JwtTokens implements Tokens {
         if (signer == null) {
             throw EtcdError.VERIFY_ONLY_KEY.exception();
         }
+        JwtClaims claims = new JwtClaims();
+        claims.setClaim("exp", clock.instant().plus(ttl).getEpochSecond());
+        claims.setClaim("revision", authRevision);
+        claims.setClaim("username", user);
+        JsonWebSignature token = withKey(signer);
+        token.setAlgorithmHeaderValue(algorithm.jwtName());
+        token.setHeader(HeaderParameterNames.TYPE, "JWT");
+        token.setPayload(claims.toJson());
         try {
-            String claims = String.format(
-                    Locale.ROOT,
-                    "{\"exp\":%d,\"revision\":%s,\"username\":%s}",
-                    clock.instant().plus(ttl).getEpochSecond(),
-                    Long.toUnsignedString(authRevision),
-                    JsonFormat.printer().print(StringValue.of(user)));
-            String signed = header + "." + encoded(claims);
-            byte[] signature = algorithm.sign(signed.getBytes(StandardCharsets.US_ASCII), signer);
-            return signed + "." + ENCODER.encodeToString(signature);
-        } catch (GeneralSecurityException | InvalidProtocolBufferException unusable) {
+            return token.getCompactSerialization();
+        } catch (JoseException unusable) {
             throw new IllegalStateException("cannot sign a token", unusable);
         }
+    }
+
+    private JsonWebSignature withKey(Key key) {
+        JsonWebSignature token = new JsonWebSignature();
+        token.setAlgorithmConstraints(new AlgorithmConstraints(ConstraintType.PERMIT, algorithm.jwtName()));
+        token.setKey(key);
+        token.setDoKeyValidation(false); // etcd accepts short secrets and small RSA keys
+        return token;
     }
 
     @Override
@@ -102,54 +106,34 @@ public final class JwtTokens implements Tokens {
         return claims.holdAt(secondsOf(clock.instant())) ? claims.caller() : null;
     }
 
-    private @Nullable Claims verify(String token) {
-        String[] parts = token.split("\\.", -1);
-        if (parts.length != 3) {
-            return null;
-        }
+    private @Nullable Claims verify(String text) {
+        JsonWebSignature token = withKey(verifier);
         try {
-            Struct head = json(parts[0]);
-            if (!algorithm
-                    .jwtName()
-                    .equals(head.getFieldsOrDefault("alg", Value.getDefaultInstance())
-                            .getStringValue())) {
-                return null;
+            token.setCompactSerialization(text);
+            PSSParameterSpec pss = algorithm.pssParameters();
+            if (pss != null) {
+                byte[] signature = Base64Url.decode(token.getEncodedSignature());
+                ProviderContext context = new ProviderContext();
+                context.getSuppliedKeyProviderContext()
+                        .setSignatureAlgorithmOverride(new ProviderContext.SignatureAlgorithmOverride(
+                                "RSASSA-PSS", PssSalt.detect(pss, signature, (RSAPublicKey) verifier)));
+                token.setProviderContext(context);
             }
-            byte[] signed = (parts[0] + "." + parts[1]).getBytes(StandardCharsets.US_ASCII);
-            if (!algorithm.isSignature(DECODER.decode(parts[2]), signed, verifier)) {
-                return null;
-            }
-            return claimsOf(json(parts[1]));
-        } catch (IllegalArgumentException | InvalidProtocolBufferException | GeneralSecurityException malformed) {
-            return null;
+            return token.verifySignature()
+                    ? claimsOf(JwtClaims.parse(token.getUnverifiedPayload()).getClaimsMap())
+                    : null;
+        } catch (JoseException | InvalidJwtException | GeneralSecurityException | RuntimeException malformed) {
+            return null; // jose4j reports some malformed headers and signatures with unchecked exceptions
         }
     }
 
-    private static Struct json(String encoded) throws InvalidProtocolBufferException {
-        Struct.Builder object = Struct.newBuilder();
-        JsonFormat.parser().merge(new String(DECODER.decode(encoded), StandardCharsets.UTF_8), object);
-        return object.build();
-    }
-
-    private static @Nullable Claims claimsOf(Struct claims) {
-        Value expires = claims.getFieldsOrDefault("exp", number(Double.POSITIVE_INFINITY));
-        Value notBefore = claims.getFieldsOrDefault("nbf", number(Double.NEGATIVE_INFINITY));
-        Value user = claims.getFieldsOrDefault("username", Value.getDefaultInstance());
-        Value revision = claims.getFieldsOrDefault("revision", Value.getDefaultInstance());
-        boolean wellFormed = expires.hasNumberValue()
-                && notBefore.hasNumberValue()
-                && user.hasStringValue()
-                && revision.hasNumberValue();
-        return wellFormed
-                ? new Claims(
-                        new Caller(user.getStringValue(), (long) revision.getNumberValue()),
-                        expires.getNumberValue(),
-                        notBefore.getNumberValue())
+    private static @Nullable Claims claimsOf(Map<String, Object> claims) {
+        return claims.getOrDefault("exp", Double.POSITIVE_INFINITY) instanceof Number expires
+                        && claims.getOrDefault("nbf", Double.NEGATIVE_INFINITY) instanceof Number notBefore
+                        && claims.get("username") instanceof String user
+                        && claims.get("revision") instanceof Number revision
+                ? new Claims(new Caller(user, revision.longValue()), expires.doubleValue(), notBefore.doubleValue())
                 : null;
-    }
-
-    private static Value number(double number) {
-        return Value.newBuilder().setNumberValue(number).build();
     }
 
     private static double secondsOf(Instant instant) {

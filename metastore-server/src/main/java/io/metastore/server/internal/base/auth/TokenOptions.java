@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import javax.crypto.spec.SecretKeySpec;
+import org.jose4j.keys.HmacKey;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -130,7 +130,7 @@ public final class TokenOptions {
         if (secret.length == 0) {
             throw new InvalidOptionsException(EtcdError.MISSING_KEY_DATA, "priv-key", null);
         }
-        Key key = new SecretKeySpec(secret, algorithm.jcaName());
+        Key key = new HmacKey(secret);
         return new JwtTokens(algorithm, key, key, ttl, clock);
     }
 

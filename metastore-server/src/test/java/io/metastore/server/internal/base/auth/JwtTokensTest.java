@@ -22,16 +22,19 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.Key;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.Signature;
 import java.security.interfaces.EdECPrivateKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.crypto.Mac;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,13 +47,6 @@ import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 class JwtTokensTest {
-    /** The example token of RFC 7515, appendix A.1. Another implementation signed it, and it expired in 2011. */
-    private static final String RFC_TOKEN = "eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9."
-            + "eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19yb290Ijp0cnVlfQ."
-            + "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk";
-
-    private static final String RFC_KEY =
-            "AyM1SysPpbyDfgZld3umj1qzKObwVMkoqQ-EstJQLr_T-1qS0gZH75aKtMN3Yj0iPS4hcgUuTwjAzZr1Z9CAow";
 
     private static KeyPair rsa;
     private static KeyPair otherRsa;
@@ -167,7 +163,9 @@ class JwtTokensTest {
         Path secret = secret();
         String signed = base64("{\"alg\":\"HS256\"}") + "." + base64(claims);
         Key key = new javax.crypto.spec.SecretKeySpec(Files.readAllBytes(secret), "HmacSHA256");
-        byte[] signature = JwtAlgorithm.HS256.sign(signed.getBytes(StandardCharsets.US_ASCII), key);
+        Mac mac = Mac.getInstance("HmacSHA256");
+        mac.init(key);
+        byte[] signature = mac.doFinal(signed.getBytes(StandardCharsets.US_ASCII));
         String token = signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
 
         Caller caller = tokens("jwt,sign-method=HS256,priv-key=" + secret).callerOf(token, auth);
@@ -175,16 +173,30 @@ class JwtTokensTest {
         assertThat(caller).isEqualTo(good ? new Caller("u", 3) : null);
     }
 
-    @Test
-    void rfcExampleHasAValidSignature() throws Exception {
-        byte[] key = Base64.getUrlDecoder().decode(RFC_KEY);
-        int dot = RFC_TOKEN.lastIndexOf('.');
+    /** etcd and c54203ad sign with other code. */
+    @ParameterizedTest
+    @CsvSource({
+        "RS256, RSA, 1024, SHA256withRSA",
+        "ES256, EC, 256, SHA256withECDSAinP1363Format",
+        "ES512, EC, 521, SHA512withECDSAinP1363Format",
+        "EDDSA, Ed25519, 255, Ed25519"
+    })
+    void tokenThatTheJdkHasSignedIsValid(JwtAlgorithm algorithm, String keyType, int bits, String jdkName)
+            throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance(keyType);
+        generator.initialize(bits);
+        KeyPair keys = generator.generateKeyPair();
+        String signed = base64("{\"alg\":\"" + algorithm.jwtName() + "\"}") + "."
+                + base64("{\"username\":\"é\",\"revision\":3}");
+        Signature signature = Signature.getInstance(jdkName);
+        signature.initSign(keys.getPrivate());
+        signature.update(signed.getBytes(StandardCharsets.US_ASCII));
+        String token = signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature.sign());
 
-        assertThat(JwtAlgorithm.HS256.isSignature(
-                        Base64.getUrlDecoder().decode(RFC_TOKEN.substring(dot + 1)),
-                        RFC_TOKEN.substring(0, dot).getBytes(StandardCharsets.US_ASCII),
-                        new javax.crypto.spec.SecretKeySpec(key, "HmacSHA256")))
-                .isTrue();
+        Tokens verifier =
+                new JwtTokens(algorithm, null, keys.getPublic(), Duration.ofMinutes(1), InstantSource.system());
+
+        assertThat(verifier.callerOf(token, auth)).isEqualTo(new Caller("é", 3));
     }
 
     /** A member with only the public key verifies tokens but cannot sign them. */
@@ -307,7 +319,7 @@ class JwtTokensTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"rw-------, 0", "rw-r-----, 1", "rw----r--, 1"})
+    @CsvSource({"rw-------", "rw-r-----, 1", "rw----r--, 1"})
     void keyReadableByOthersIsUsedWithAWarning(String mode, int warnings) throws Exception {
         Path key = Files.writeString(directory.resolve("shared"), "a secret");
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));

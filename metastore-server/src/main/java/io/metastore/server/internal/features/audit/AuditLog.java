@@ -7,6 +7,7 @@ import io.metastore.server.internal.base.files.RotatingFile;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.services.grpc.interceptor.CallObserver;
 import io.metastore.server.internal.services.grpc.interceptor.CallRecord;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -180,7 +181,7 @@ public final class AuditLog implements CallObserver, AutoCloseable {
     /** Stops after a partial batch, not only at an empty queue: under load a line or two is always pending. */
     private void writeQueued() {
         while (!isPausing() && (!queue.isEmpty() || lost.sum() > lostNotedInFile)) {
-            LineBuffer batch = new LineBuffer(BATCH_BYTES + BATCH_BYTES / 8);
+            ByteArrayOutputStream batch = new ByteArrayOutputStream(BATCH_BYTES + BATCH_BYTES / 8);
             write(batch, queue.drainTo(batch, BATCH_BYTES));
             if (batch.size() < BATCH_BYTES) {
                 return;
@@ -194,7 +195,7 @@ public final class AuditLog implements CallObserver, AutoCloseable {
     }
 
     /** Reports any dropped lines, then writes the batch. */
-    private void write(LineBuffer batch, int lines) {
+    private void write(ByteArrayOutputStream batch, int lines) {
         try {
             if (out == null) {
                 out = target.open();
@@ -207,7 +208,7 @@ public final class AuditLog implements CallObserver, AutoCloseable {
                 out.write(AuditLine.ofLost(lostNow - lostNotedInFile, Instant.now()));
                 lostNotedInFile = lostNow;
             }
-            out.write(batch.array(), 0, batch.size());
+            batch.writeTo(out);
             out.flush();
             written.add(lines);
             mayEndInPartialLine = false;

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.audit;
 
+import java.io.ByteArrayOutputStream;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,10 +39,10 @@ final class LineQueue {
     }
 
     /** Moves lines to an empty buffer until it has {@code bytes} or none is left. Returns their number. */
-    int drainTo(LineBuffer batch, int bytes) {
+    int drainTo(ByteArrayOutputStream batch, int bytes) {
         int count = 0;
         for (byte[] line; batch.size() < bytes && (line = lines.poll()) != null; count++) {
-            batch.raw(line);
+            batch.writeBytes(line);
         }
         usedBytes.addAndGet(-(batch.size() + (long) count * OVERHEAD_BYTES));
         return count;

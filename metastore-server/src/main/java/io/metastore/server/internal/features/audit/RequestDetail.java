@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.audit;
 
+import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.metastore.api.rpc.AlarmRequest;
@@ -39,6 +40,8 @@ import io.metastore.api.rpc.ResignRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
+import java.io.IOException;
+import java.util.HexFormat;
 import java.util.List;
 
 /**
@@ -51,16 +54,16 @@ final class RequestDetail {
     /** The most ranges logged per transaction. Reads and writes count separately, so neither can hide the other. */
     static final int MAX_RANGES = 256;
 
-    private final LineBuffer line;
+    private final JsonWriter line;
     private int ranges;
     private int reads;
     private int writes;
 
-    RequestDetail(LineBuffer line) {
+    RequestDetail(JsonWriter line) {
         this.line = line;
     }
 
-    void write(MessageLite request) {
+    void write(MessageLite request) throws IOException {
         ranges = 0;
         reads = 0;
         writes = 0;
@@ -77,7 +80,7 @@ final class RequestDetail {
         } else if (request instanceof WatchCreateRequest watch) {
             onlyRange(watch.getKey(), watch.getRangeEnd());
         } else if (request instanceof CompactionRequest compact) {
-            line.raw(",\"compact\":").number(compact.getRevision());
+            line.name("compact").value(compact.getRevision());
         } else {
             leases(request);
             locks(request);
@@ -88,7 +91,7 @@ final class RequestDetail {
         }
     }
 
-    private void txn(TxnRequest txn) {
+    private void txn(TxnRequest txn) throws IOException {
         for (Compare compare : txn.getCompareList()) {
             read("compare", compare.getKey(), compare.getRangeEnd());
         }
@@ -96,7 +99,7 @@ final class RequestDetail {
         operations(txn.getFailureList());
     }
 
-    private void operations(List<RequestOp> operations) {
+    private void operations(List<RequestOp> operations) throws IOException {
         for (RequestOp operation : operations) {
             switch (operation.getRequestCase()) {
                 case REQUEST_RANGE -> {
@@ -114,7 +117,7 @@ final class RequestDetail {
         }
     }
 
-    private void leases(MessageLite request) {
+    private void leases(MessageLite request) throws IOException {
         if (request instanceof LeaseGrantRequest grant) {
             id("lease", grant.getID());
         } else if (request instanceof LeaseRevokeRequest revoke) {
@@ -126,7 +129,7 @@ final class RequestDetail {
         }
     }
 
-    private void locks(MessageLite request) {
+    private void locks(MessageLite request) throws IOException {
         if (request instanceof LockRequest lock) {
             key(lock.getName());
             id("lease", lock.getLease());
@@ -144,7 +147,7 @@ final class RequestDetail {
         }
     }
 
-    private void users(MessageLite request) {
+    private void users(MessageLite request) throws IOException {
         if (request instanceof AuthenticateRequest authenticate) {
             name("name", authenticate.getName());
         } else if (request instanceof AuthUserAddRequest add) {
@@ -164,7 +167,7 @@ final class RequestDetail {
         }
     }
 
-    private void roles(MessageLite request) {
+    private void roles(MessageLite request) throws IOException {
         if (request instanceof AuthRoleAddRequest add) {
             name("role", add.getName());
         } else if (request instanceof AuthRoleGetRequest get) {
@@ -181,7 +184,7 @@ final class RequestDetail {
         }
     }
 
-    private void members(MessageLite request) {
+    private void members(MessageLite request) throws IOException {
         if (request instanceof MemberAddRequest add) {
             name("urls", String.join(",", add.getPeerURLsList()));
         } else if (request instanceof MemberUpdateRequest update) {
@@ -196,7 +199,7 @@ final class RequestDetail {
         }
     }
 
-    private void maintenance(MessageLite request) {
+    private void maintenance(MessageLite request) throws IOException {
         if (request instanceof AlarmRequest alarm) {
             name("action", alarm.getAction().name());
             name("alarm", alarm.getAlarm().name());
@@ -207,63 +210,79 @@ final class RequestDetail {
         }
     }
 
-    private void name(String field, String name) {
-        line.raw(",\"").raw(field).raw("\":").text(name.substring(0, Math.min(name.length(), MAX_KEY_BYTES)));
+    private void name(String field, String name) throws IOException {
+        line.name(field).value(name.substring(0, Math.min(name.length(), MAX_KEY_BYTES)));
     }
 
     /** Writes a non-zero ID in etcdctl's format. */
-    private void id(String field, long id) {
+    private void id(String field, long id) throws IOException {
         if (id != 0) {
-            line.raw(",\"").raw(field).raw("\":\"").raw(Long.toHexString(id)).raw("\"");
+            line.name(field).value(Long.toHexString(id));
         }
     }
 
-    private void key(ByteString key) {
+    private void key(ByteString key) throws IOException {
         onlyRange(key, ByteString.EMPTY);
     }
 
-    private void onlyRange(ByteString key, ByteString end) {
+    private void onlyRange(ByteString key, ByteString end) throws IOException {
         range("", key, end);
         endRanges();
     }
 
-    private void read(String operation, ByteString key, ByteString end) {
+    private void read(String operation, ByteString key, ByteString end) throws IOException {
         if (++reads <= MAX_RANGES) {
             range(operation, key, end);
         }
     }
 
-    private void written(String operation, ByteString key, ByteString end) {
+    private void written(String operation, ByteString key, ByteString end) throws IOException {
         if (++writes <= MAX_RANGES) {
             range(operation, key, end);
         }
     }
 
-    private void range(String operation, ByteString key, ByteString end) {
-        ranges++;
-        if (operation.isEmpty()) {
-            line.raw(ranges == 1 ? ",\"keys\":[{\"key\":" : ",{\"key\":");
-        } else {
-            line.raw(ranges == 1 ? ",\"keys\":[{\"op\":\"" : ",{\"op\":\"")
-                    .raw(operation)
-                    .raw("\",\"key\":");
+    private void range(String operation, ByteString key, ByteString end) throws IOException {
+        if (++ranges == 1) {
+            line.name("keys").beginArray();
         }
-        line.key(key, Math.min(key.size(), MAX_KEY_BYTES));
+        line.beginObject();
+        if (!operation.isEmpty()) {
+            line.name("op").value(operation);
+        }
+        line.name("key").value(textOf(key));
         if (!end.isEmpty()) {
-            line.raw(",\"end\":").key(end, Math.min(end.size(), MAX_KEY_BYTES));
+            line.name("end").value(textOf(end));
         }
         if (key.size() > MAX_KEY_BYTES || end.size() > MAX_KEY_BYTES) {
-            line.raw(",\"cut\":true");
+            line.name("cut").value(true);
         }
-        line.raw('}');
+        line.endObject();
     }
 
-    private void endRanges() {
+    /** Bytes other than printable ASCII become {@code \xNN}, and a backslash is doubled. */
+    private static String textOf(ByteString key) {
+        int length = Math.min(key.size(), MAX_KEY_BYTES);
+        StringBuilder text = new StringBuilder(length);
+        for (int i = 0; i < length; i++) {
+            byte octet = key.byteAt(i);
+            if (octet == '\\') {
+                text.append("\\\\");
+            } else if (octet < ' ' || octet > '~') {
+                HexFormat.of().toHexDigits(text.append("\\x"), octet);
+            } else {
+                text.append((char) octet);
+            }
+        }
+        return text.toString();
+    }
+
+    private void endRanges() throws IOException {
         if (ranges > 0) {
-            line.raw(']');
+            line.endArray();
         }
         if (reads + writes > ranges) {
-            line.raw(",\"more_keys\":").number((long) reads + writes - ranges);
+            line.name("more_keys").value((long) reads + writes - ranges);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.server.internal.features.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,8 @@ class LineQueueTest {
         assertThat(offer(20)).isEqualTo(5);
         assertThat(notifications).hasValue(1);
 
-        assertThat(queue.drainTo(new LineBuffer(1), 5 * LINE_BYTES + 1)).isEqualTo(6);
+        assertThat(queue.drainTo(new ByteArrayOutputStream(1), 5 * LINE_BYTES + 1))
+                .isEqualTo(6);
         assertThat(offer(20)).isEqualTo(6);
         assertThat(notifications).hasValue(2);
     }

@@ -2,6 +2,8 @@ package io.metastore.server.internal.features.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -22,7 +24,9 @@ import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -85,9 +89,31 @@ class RequestDetailTest {
     private static final Pattern MARK = Pattern.compile("<([A-Za-z0-9._]+)>");
 
     private static String lineOf(Message request) {
-        LineBuffer line = new LineBuffer(16);
-        new RequestDetail(line).write(request);
-        return new String(line.array(), 0, line.size(), StandardCharsets.UTF_8);
+        StringWriter text = new StringWriter();
+        try (JsonWriter line = new JsonWriter(text)) {
+            new RequestDetail(line.beginObject()).write(request);
+            line.endObject();
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return text.toString();
+    }
+
+    @Test
+    void keyBytesOutsidePrintableAsciiAreEscaped() {
+        byte[] key = {'k', 0, 0x1f, ' ', '"', '\\', '~', 0x7f, (byte) 0x80, (byte) 0xff};
+
+        String line =
+                lineOf(PutRequest.newBuilder().setKey(ByteString.copyFrom(key)).build());
+
+        assertThat(JsonParser.parseString(line)
+                        .getAsJsonObject()
+                        .getAsJsonArray("keys")
+                        .get(0)
+                        .getAsJsonObject()
+                        .get("key")
+                        .getAsString())
+                .isEqualTo("k\\x00\\x1f \"\\\\~\\x7f\\x80\\xff");
     }
 
     private static Collection<Message> requests() {

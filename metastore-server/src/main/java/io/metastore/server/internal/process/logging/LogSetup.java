@@ -8,6 +8,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+import com.google.common.util.concurrent.RateLimiter;
 import io.metastore.internal.logging.RepeatLimiter;
 import io.metastore.server.config.LogConfig;
 import io.metastore.server.internal.base.files.RotatingFile;
@@ -38,6 +39,10 @@ public final class LogSetup {
             // gets the error.
             "io.grpc.netty.NettyServerStream",
             "com.google.protobuf");
+
+    /** Logs with every batch while its queue is full. java.util.logging holds its loggers weakly, so this keeps the filter. */
+    private static final java.util.logging.Logger SPAN_QUEUE =
+            java.util.logging.Logger.getLogger("io.opentelemetry.sdk.trace.export.BatchSpanProcessor");
 
     private LogSetup() {}
 
@@ -77,6 +82,8 @@ public final class LogSetup {
             context.addTurboFilter(new RaftRetryFilter());
             context.addTurboFilter(new RepeatFilter(new RepeatLimiter(System::nanoTime)));
         }
+        RateLimiter oncePerMinute = RateLimiter.create(1.0 / 60);
+        SPAN_QUEUE.setFilter(line -> oncePerMinute.tryAcquire());
         NOISY.forEach(name -> context.getLogger(name).setLevel(Level.ERROR));
         for (OutputStreamAppender<ILoggingEvent> appender : appenders) {
             appender.start();

@@ -8,6 +8,7 @@ import io.opentelemetry.sdk.resources.Resource;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.SdkTracerProviderBuilder;
 import io.opentelemetry.sdk.trace.SpanLimits;
+import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.util.concurrent.ThreadFactory;
 import org.slf4j.Logger;
@@ -31,15 +32,14 @@ public final class OtlpTracing {
                 .setSpanLimits(limits(environment))
                 .setSampler(Sampler.parentBased(Sampler.traceIdRatioBased(settings.samplesPerMillion() / 1e6)));
         CollectorSettings collector = CollectorSettings.from(environment);
-        ExportQueue.Settings batches = ExportQueue.Settings.from(environment);
+        SpanExport.Settings batches = SpanExport.Settings.from(environment);
         if (!environment.unread().isEmpty()) {
             LOG.warn("tracing ignores these environment variables names={}", String.join(",", environment.unread()));
         }
-        ExportQueue queue =
-                new ExportQueue(new OtlpCollector(settings.address(), collector, threads), batches, threads);
+        SpanExport export = new SpanExport(new OtlpCollector(settings.address(), collector, threads));
+        SpanProcessor queue = export.start(batches);
         try {
-            CallSpans spans = new CallSpans(builder.addSpanProcessor(queue).build(), queue::close);
-            queue.start();
+            CallSpans spans = new CallSpans(builder.addSpanProcessor(queue).build(), () -> export.stop(queue));
             LOG.info(
                     "distributed tracing setup enabled address={} service-name={} sampling-rate={} tls={}",
                     settings.address(),
@@ -48,7 +48,7 @@ public final class OtlpTracing {
                     collector.tls() != null);
             return spans;
         } catch (RuntimeException | LinkageError failure) {
-            queue.close();
+            export.stop(queue);
             throw failure;
         }
     }

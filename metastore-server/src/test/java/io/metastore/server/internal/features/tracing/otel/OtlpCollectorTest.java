@@ -22,6 +22,7 @@ import io.grpc.stub.ServerCalls;
 import io.metastore.server.internal.services.grpc.wire.RawBytes;
 import io.opentelemetry.sdk.trace.ReadableSpan;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -205,13 +206,13 @@ class OtlpCollectorTest {
     void warningInAPartialSuccessIsLoggedOnce() throws Exception {
         response = HexFormat.of().parseHex("0a05" + "1203" + "6f6c64");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
-        Logger logger = (Logger) LoggerFactory.getLogger(ExportQueue.class);
+        Logger logger = (Logger) LoggerFactory.getLogger(SpanExport.class);
         log.start();
         logger.addAppender(log);
-        ExportQueue queue =
-                new ExportQueue(connect(Map.of()), new ExportQueue.Settings(10, 1, Duration.ofMillis(10)), Thread::new);
+        SpanExport export = new SpanExport(connect(Map.of()));
+        SpanProcessor queue = export.start(new SpanExport.Settings(10, 1, Duration.ofMillis(10)));
         try {
-            queue.start();
+
             for (int i = 0; i < 3; i++) {
                 SdkTracerProvider.builder()
                         .addSpanProcessor(queue)
@@ -223,7 +224,7 @@ class OtlpCollectorTest {
                 requests.take();
             }
         } finally {
-            queue.close();
+            export.stop(queue);
             logger.detachAppender(log);
         }
 
@@ -243,8 +244,8 @@ class OtlpCollectorTest {
                 "OTEL_SERVICE_NAME", "other",
                 "PATH", "/bin"));
 
-        assertThat(ExportQueue.Settings.from(environment))
-                .isEqualTo(new ExportQueue.Settings(100, 100, Duration.ofSeconds(1)));
+        assertThat(SpanExport.Settings.from(environment))
+                .isEqualTo(new SpanExport.Settings(100, 100, Duration.ofSeconds(1)));
         assertThat(CollectorSettings.from(environment).timeout()).hasSeconds(10);
         assertThat(environment.unread()).containsExactly("OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_SERVICE_NAME");
     }

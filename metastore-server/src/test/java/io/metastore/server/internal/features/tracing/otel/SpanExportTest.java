@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import java.io.IOException;
 import java.util.List;
@@ -15,46 +16,45 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class ExportQueueTest {
+class SpanExportTest {
     private final StalledCollector collector = new StalledCollector();
-    private Thread exporter;
-    private final ExportQueue queue = new ExportQueue(
-            collector, ExportQueue.Settings.from(new OtelEnvironment(Map.of())), task -> exporter = new Thread(task));
+    private final SpanExport export = new SpanExport(collector);
+    private final SpanProcessor queue = export.start(SpanExport.Settings.from(new OtelEnvironment(Map.of())));
     private final Tracer tracer =
             SdkTracerProvider.builder().addSpanProcessor(queue).build().get("test");
 
     @Test
     void stalledCollectorBlocksNoSpanAndTheQueueDropsTheExcess() throws Exception {
         stall();
-        end("queued", ExportQueue.CAPACITY);
+        end("queued", SpanExport.CAPACITY);
         end("excess", 100);
         collector.resumed.countDown();
 
         // The first export fails, and the queue continues.
-        awaitAccepted(ExportQueue.CAPACITY);
-        end("later", ExportQueue.BATCH);
-        awaitAccepted(ExportQueue.CAPACITY + ExportQueue.BATCH);
-        queue.close();
+        awaitAccepted(SpanExport.CAPACITY);
+        end("later", SpanExport.BATCH);
+        awaitAccepted(SpanExport.CAPACITY + SpanExport.BATCH);
+        export.stop(queue);
 
         assertThat(collector.accepted)
-                .hasSize(ExportQueue.CAPACITY + ExportQueue.BATCH)
+                .hasSize(SpanExport.CAPACITY + SpanExport.BATCH)
                 .doesNotContain("excess");
     }
 
     @Test
     void closeAbandonsAStalledExportAndEndsTheThread() throws Exception {
         stall();
-        end("queued", ExportQueue.CAPACITY);
+        end("queued", SpanExport.CAPACITY);
 
-        queue.close();
+        export.stop(queue);
 
-        exporter.join();
+        collector.exporter.join();
         assertThat(collector.accepted).isEmpty();
     }
 
     private void stall() throws InterruptedException {
-        end("first", ExportQueue.BATCH);
-        queue.start();
+        end("first", SpanExport.BATCH);
+
         collector.stalled.await();
     }
 
@@ -72,12 +72,18 @@ class ExportQueueTest {
 
     /** Blocks the first export until it is resumed or closed, and then fails it. */
     private static final class StalledCollector implements Collector {
+        volatile Thread exporter;
+        volatile boolean closed;
         final CountDownLatch stalled = new CountDownLatch(1);
         final CountDownLatch resumed = new CountDownLatch(1);
         final List<String> accepted = new CopyOnWriteArrayList<>();
 
         @Override
         public Rejection export(List<SpanData> spans) throws IOException {
+            exporter = Thread.currentThread();
+            if (closed) {
+                throw new IOException("closed");
+            }
             if (stalled.getCount() > 0) {
                 stalled.countDown();
                 Uninterruptibles.awaitUninterruptibly(resumed);
@@ -94,6 +100,7 @@ class ExportQueueTest {
 
         @Override
         public void close() {
+            closed = true;
             resumed.countDown();
         }
     }

@@ -1,14 +1,14 @@
 package io.metastore.internal.tls;
 
+import com.google.common.io.CharStreams;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.util.Objects;
-import com.google.common.io.CharStreams;
 import org.apache.commons.io.ByteOrderMark;
 import org.apache.commons.io.input.BOMInputStream;
-import java.io.UncheckedIOException;
 
 /** Decodes credential files as editors save them: UTF-8, or UTF-16 with a byte order mark, which PowerShell writes. */
 public final class TextFiles {
@@ -39,7 +39,8 @@ public final class TextFiles {
                 .setByteOrderMarks(ByteOrderMark.UTF_8, ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
                 .get()) {
             Charset charset = Charset.forName(Objects.requireNonNullElse(in.getBOMCharsetName(), "UTF-8"));
-            return CharStreams.toString(new InputStreamReader(in, charset.newDecoder().onMalformedInput(onMalformed)));
+            return CharStreams.toString(
+                    new InputStreamReader(in, charset.newDecoder().onMalformedInput(onMalformed)));
         }
     }
 }

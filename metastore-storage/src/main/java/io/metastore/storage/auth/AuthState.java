@@ -166,7 +166,7 @@ public final class AuthState {
             }
             // A role that does not exist grants nothing.
             List<Permissions> granted = user.getRolesList().stream()
-                    .filter(roles::containsKey)
+                    .filter(role -> roles.containsKey(role))
                     .map(role ->
                             byRole.computeIfAbsent(role, found -> Permissions.of(requireNonNull(roles.get(found)))))
                     .toList();

@@ -3,7 +3,6 @@ package io.metastore.internal.tls;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -52,13 +51,30 @@ import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
 public final class Pem {
     private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
 
+    /** An RSA key of 16,384 bits has 9 KiB. */
+    private static final int MAX_KEY_BYTES = 64 << 10;
+
+    /** A parsed list takes up to 18 times its size, and a reload holds two. */
+    static final long MAX_CRL_BYTES = Runtime.getRuntime().maxMemory() / 64;
+
+    /** The first byte of DER. The JDK reads any other file as text. */
+    private static final int SEQUENCE = 0x30;
+
+    private static final String TOO_DEEP = "ASN.1 exceeds " + DerNesting.MAX_DEPTH + " levels of nesting";
+
     private Pem() {}
 
     private static final class Block {
         private final String label;
         private final byte[] der;
 
-        Block(String label, byte[] der) {
+        Block(String label, byte[] der) throws InvalidKeySpecException {
+            if (der.length > MAX_KEY_BYTES) {
+                throw new InvalidKeySpecException("the key exceeds " + MAX_KEY_BYTES + " bytes");
+            }
+            if (DerNesting.isTooDeep(der)) {
+                throw new InvalidKeySpecException(TOO_DEEP);
+            }
             this.label = label;
             this.der = der;
         }
@@ -100,11 +116,16 @@ public final class Pem {
 
     /** Reads the first revocation list of a PEM or DER file. */
     public static X509CRL revocationList(byte[] file) throws CRLException, CertificateException {
-        return (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(der(file, "X509 CRL"));
+        ByteArrayInputStream der = der(file, "X509 CRL");
+        if (der.available() > MAX_CRL_BYTES) {
+            throw new CRLException(
+                    "the revocation list exceeds " + MAX_CRL_BYTES + " bytes: shorten it, or raise --memory-budget");
+        }
+        return (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(der);
     }
 
     /** Returns the contents of the blocks with this label, or the whole file if there is none. */
-    private static InputStream der(byte[] file, String label) throws CertificateException {
+    private static ByteArrayInputStream der(byte[] file, String label) throws CertificateException {
         ByteArrayOutputStream der = new ByteArrayOutputStream();
         try {
             blocks(file, label)
@@ -112,7 +133,11 @@ public final class Pem {
         } catch (IllegalArgumentException malformed) {
             throw new CertificateException("malformed PEM block: " + malformed.getMessage(), malformed);
         }
-        return new ByteArrayInputStream(der.size() == 0 ? file : der.toByteArray());
+        byte[] bytes = der.size() == 0 ? file : der.toByteArray();
+        if (bytes.length > 0 && bytes[0] == SEQUENCE && DerNesting.isTooDeep(bytes)) {
+            throw new CertificateException(TOO_DEEP);
+        }
+        return new ByteArrayInputStream(bytes);
     }
 
     /** Returns the base64 text of the blocks with this label. */
@@ -126,7 +151,7 @@ public final class Pem {
 
     /** Text outside the blocks may have any encoding. */
     private static String textOf(byte[] file) {
-        return TextFiles.decodeLeniently(file);
+        return TextFiles.decode(file);
     }
 
     /**

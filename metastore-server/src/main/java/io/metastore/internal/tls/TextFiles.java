@@ -1,11 +1,9 @@
 package io.metastore.internal.tls;
 
-import com.google.common.io.CharStreams;
+import com.google.common.base.CharMatcher;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.nio.charset.Charset;
-import java.nio.charset.CodingErrorAction;
+import java.nio.charset.CharacterCodingException;
 import java.util.Objects;
 import org.apache.commons.io.ByteOrderMark;
 import org.apache.commons.io.input.BOMInputStream;
@@ -14,33 +12,25 @@ import org.apache.commons.io.input.BOMInputStream;
 public final class TextFiles {
     private TextFiles() {}
 
-    /** Returns the text without its byte order mark, and fails if it is malformed. */
-    public static String decode(byte[] file) throws IOException {
-        return decode(file, CodingErrorAction.REPORT);
-    }
-
-    /** Also drops the final line break. Spaces are part of a password. */
-    public static String password(byte[] file) throws IOException {
-        return decode(file).replaceFirst("[\\r\\n]+\\z", "");
-    }
-
-    /** Replaces malformed bytes, for a file in which only ASCII matters. */
-    static String decodeLeniently(byte[] file) {
-        try {
-            return decode(file, CodingErrorAction.REPLACE);
+    /** Returns the text without its byte order mark. Malformed bytes become U+FFFD. */
+    public static String decode(byte[] file) {
+        try (BOMInputStream in = BOMInputStream.builder()
+                .setByteArray(file)
+                .setByteOrderMarks(ByteOrderMark.UTF_8, ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
+                .get()) {
+            String charset = Objects.requireNonNullElse(in.getBOMCharsetName(), "UTF-8");
+            return new String(in.readAllBytes(), charset);
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
         }
     }
 
-    private static String decode(byte[] file, CodingErrorAction onMalformed) throws IOException {
-        try (BOMInputStream in = BOMInputStream.builder()
-                .setByteArray(file)
-                .setByteOrderMarks(ByteOrderMark.UTF_8, ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
-                .get()) {
-            Charset charset = Charset.forName(Objects.requireNonNullElse(in.getBOMCharsetName(), "UTF-8"));
-            return CharStreams.toString(
-                    new InputStreamReader(in, charset.newDecoder().onMalformedInput(onMalformed)));
+    /** Refuses malformed bytes, and drops the final line break. Spaces are part of a password. */
+    public static String password(byte[] file) throws CharacterCodingException {
+        String text = decode(file);
+        if (text.contains("\uFFFD")) {
+            throw new CharacterCodingException();
         }
+        return CharMatcher.anyOf("\r\n").trimTrailingFrom(text);
     }
 }

@@ -1,7 +1,6 @@
 package io.metastore.internal.tls;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -14,9 +13,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Reading them takes tens of microseconds; a handshake takes several hundred.
  */
 public final class TlsFiles {
-    /** Larger than any real certificate chain. Guards against a wrong path, such as that of a log file. */
-    private static final long MAX_BYTES = 4 << 20;
-
     private final byte[] certificate;
     private final byte[] key;
     private final byte @Nullable [] trustedCa;
@@ -38,10 +34,7 @@ public final class TlsFiles {
     }
 
     public static byte[] bytes(Path file) throws IOException {
-        if (Files.size(file) > MAX_BYTES) {
-            throw new IOException("TLS file is too large: " + file);
-        }
-        return Files.readAllBytes(file);
+        return CredentialFiles.read(file);
     }
 
     public byte[] certificate() {

@@ -1,10 +1,10 @@
 package io.metastore.server.internal.base.auth;
 
 import io.metastore.api.EtcdError;
+import io.metastore.internal.tls.CredentialFiles;
 import io.metastore.internal.tls.Pem;
 import io.metastore.server.config.value.AuthConfig;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.Key;
@@ -118,7 +118,7 @@ public final class TokenOptions {
 
     private static byte[] file(String path) throws InvalidOptionsException {
         try {
-            return path.isEmpty() ? new byte[0] : Files.readAllBytes(Path.of(path));
+            return path.isEmpty() ? new byte[0] : CredentialFiles.read(Path.of(path));
         } catch (IOException unreadable) {
             throw new InvalidOptionsException(EtcdError.INVALID_AUTH_OPTIONS, "cannot read " + path, unreadable);
         }

@@ -319,7 +319,7 @@ class JwtTokensTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"rw-------", "rw-r-----, 1", "rw----r--, 1"})
+    @CsvSource({"rw-------, 0", "rw-r-----, 1", "rw----r--, 1"})
     void keyReadableByOthersIsUsedWithAWarning(String mode, int warnings) throws Exception {
         Path key = Files.writeString(directory.resolve("shared"), "a secret");
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));

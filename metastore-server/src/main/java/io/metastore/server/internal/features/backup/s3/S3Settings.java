@@ -1,12 +1,12 @@
 package io.metastore.server.internal.features.backup.s3;
 
 import com.google.protobuf.ByteString;
+import io.metastore.internal.tls.CredentialFiles;
 import io.metastore.internal.tls.TextFiles;
 import io.metastore.server.config.S3Config;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ record S3Settings(
                 environment,
                 readIfPresent(DefaultProfileFiles.credentials()),
                 readIfPresent(DefaultProfileFiles.config()),
-                caFile.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(Files.readAllBytes(Path.of(caFile))));
+                caFile.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(CredentialFiles.read(Path.of(caFile))));
     }
 
     /** As in the SDK, an unreadable file counts as absent: the home directory may belong to another user. */
@@ -43,11 +43,7 @@ record S3Settings(
     }
 
     static String readText(Path file) throws IOException {
-        try {
-            return TextFiles.decode(Files.readAllBytes(file));
-        } catch (CharacterCodingException notUnicode) {
-            return Files.readString(file, StandardCharsets.ISO_8859_1); // such as a name in a comment
-        }
+        return TextFiles.decode(CredentialFiles.read(file));
     }
 
     /** Empty for the JVM's default trust. */

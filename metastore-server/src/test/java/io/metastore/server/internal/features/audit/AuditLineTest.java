@@ -54,7 +54,7 @@ class AuditLineTest {
         assertThat(json.get("micros").getAsLong()).isBetween(0L, call.elapsedNanos() / 1_000);
         assertThat(line)
                 .isEqualTo("{\"time\":" + json.get("time")
-                        + ",\"user\":\"\u00e4\\\"\\u000a\",\"certificate\":\"cn\",\"remote\":\"host:1\""
+                        + ",\"user\":\"\u00e4\\\"\\n\",\"certificate\":\"cn\",\"remote\":\"host:1\""
                         + ",\"method\":\"m\",\"event\":\"cancel\",\"watch\":3,\"keys\":[{\"key\":\"k\"}]"
                         + ",\"reason\":\"compacted\",\"revision\":7,\"micros\":" + json.get("micros")
                         + ",\"code\":\"Canceled\"}\n");

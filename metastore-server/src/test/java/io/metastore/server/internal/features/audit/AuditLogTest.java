@@ -296,14 +296,12 @@ class AuditLogTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // the null user makes the record invalid
+    @SuppressWarnings("NullAway") // the null origin makes the record invalid
     void recordThatCannotBeFormattedIsCountedAndSparesTheOthers() throws Exception {
         Path file = directory.resolve("audit.log");
         try (AuditLog log = log(file, 1 << 30, 0)) {
             put(log, "k0");
-            new CallRecord(log, "m", CallOrigin.ofConnection(null, null))
-                    .user(null)
-                    .end(Status.Code.OK);
+            new CallRecord(log, "m", null).end(Status.Code.OK);
             put(log, "k1");
         }
         List<String> lines = new ArrayList<>(Files.readAllLines(file));

@@ -1,5 +1,8 @@
 package io.metastore.server.released;
 
+import static io.metastore.server.released.Archives.unpack;
+import static io.metastore.server.released.Archives.expected;
+import static io.metastore.server.released.Archives.state;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -43,8 +46,6 @@ import org.tukaani.xz.XZInputStream;
 /** Opens data directories and backups that releases wrote. {@code released/expected.txt} describes them. */
 @Timeout(120)
 class ReleasedDataTest {
-    private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
-
     @TempDir
     Path directory;
 
@@ -70,7 +71,7 @@ class ReleasedDataTest {
         "c54203ad, MEMORY"
     })
     void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
-        unpack(sample);
+        unpack(sample, directory);
         Map<String, String> expected = expected(sample);
 
         withMember("default.etcd", engine, channel -> assertThat(state(channel)).isEqualTo(expected));
@@ -100,7 +101,7 @@ class ReleasedDataTest {
         "c54203ad, MEMORY"
     })
     void standbyOpensWithAllItsDataAndStaysReadOnly(String sample, StorageEngine engine) throws Exception {
-        unpack(sample);
+        unpack(sample, directory);
         Map<String, String> expected = expected(sample);
 
         withMember("standby.etcd", engine, channel -> {
@@ -125,7 +126,7 @@ class ReleasedDataTest {
         "c54203ad, c54203ad-backup, ROCKSDB"
     })
     void backupVerifiesAndRestores(String sample, String restored, StorageEngine engine) throws Exception {
-        unpack(sample);
+        unpack(sample, directory);
         String backup = directory.resolve("backup").toString();
 
         backup("verify", backup);
@@ -153,73 +154,5 @@ class ReleasedDataTest {
                 channel.shutdownNow();
             }
         }
-    }
-
-    private static Map<String, String> state(Channel channel) {
-        var range = KVGrpc.newBlockingStub(channel)
-                .range(RangeRequest.newBuilder()
-                        .setKey(ALL_KEYS)
-                        .setRangeEnd(ALL_KEYS)
-                        .setSerializable(true)
-                        .build());
-        Hasher etcdctlOutput = Hashing.sha256().newHasher();
-        for (var kv : range.getKvsList()) {
-            etcdctlOutput.putBytes(kv.getKey().toByteArray()).putByte((byte) '\n');
-            etcdctlOutput.putBytes(kv.getValue().toByteArray()).putByte((byte) '\n');
-        }
-        var hash = MaintenanceGrpc.newBlockingStub(channel).hashKV(HashKVRequest.getDefaultInstance());
-        String leases =
-                LeaseGrpc.newBlockingStub(channel)
-                        .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
-                        .getLeasesList()
-                        .stream()
-                        .map(lease -> HexFormat.of().toHexDigits(lease.getID()))
-                        .sorted()
-                        .collect(joining(","));
-        var auth = AuthGrpc.newBlockingStub(channel);
-        var users = auth.userList(AuthUserListRequest.getDefaultInstance());
-        var roles = auth.roleList(AuthRoleListRequest.getDefaultInstance());
-        var status = auth.authStatus(AuthStatusRequest.getDefaultInstance());
-        return Map.of(
-                "revision", Long.toString(range.getHeader().getRevision()),
-                "keys", Long.toString(range.getCount()),
-                "hashkv", Integer.toUnsignedString(hash.getHash()),
-                "compact_revision", Long.toString(hash.getCompactRevision()),
-                "get_sha256", etcdctlOutput.hash().toString(),
-                "leases", leases,
-                "users", String.join(",", users.getUsersList()),
-                "roles", String.join(",", roles.getRolesList()),
-                "auth", Boolean.toString(status.getEnabled()));
-    }
-
-    private static Map<String, String> expected(String sample) throws IOException {
-        Properties all = new Properties();
-        try (InputStream in = resource("expected.txt")) {
-            all.load(in);
-        }
-        Map<String, String> expected = new TreeMap<>();
-        all.stringPropertyNames().stream()
-                .filter(name -> name.startsWith(sample + "."))
-                .forEach(name -> expected.put(name.substring(sample.length() + 1), all.getProperty(name)));
-        return expected;
-    }
-
-    private void unpack(String sample) throws IOException {
-        try (var tar = new TarArchiveInputStream(new XZInputStream(resource(sample + ".tar.xz")))) {
-            for (var entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
-                Path target = entry.resolveIn(directory);
-                if (entry.isDirectory()) {
-                    Files.createDirectories(target);
-                } else if (entry.isLink()) {
-                    Files.createLink(target, directory.resolve(entry.getLinkName()));
-                } else {
-                    Files.copy(tar, target);
-                }
-            }
-        }
-    }
-
-    private static InputStream resource(String name) {
-        return ReleasedDataTest.class.getResourceAsStream("/released/" + name);
     }
 }

@@ -159,6 +159,11 @@ public final class LocalCluster implements AutoCloseable {
         return url;
     }
 
+    /** Names the peer URL that a member's existing directory has. */
+    public void usePeerUrl(String name, String url) {
+        peerUrls.put(name, url);
+    }
+
     public LocalMember join(String name) {
         return join(name, Map.of());
     }

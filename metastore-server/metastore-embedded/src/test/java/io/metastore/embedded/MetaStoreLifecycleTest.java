@@ -137,13 +137,10 @@ class MetaStoreLifecycleTest {
     void holdsTheFeatureLevelWithoutAPort() throws Exception {
         try (MetaStore store = MetaStore.inMemory(directory).start()) {
             assertRejected(Reason.INVALID_REQUEST, () -> store.client().admin().holdFeatureLevel(99));
-            store.client().admin().holdFeatureLevel(3);
-            assertThat(directoryLevel()).isEqualTo(3);
-        }
-        try (MetaStore store = MetaStore.inMemory(directory).start()) {
-            assertThat(directoryLevel()).isEqualTo(3);
+            assertRejected(Reason.INVALID_REQUEST, () -> store.client().admin().holdFeatureLevel(3));
+            store.client().admin().holdFeatureLevel(4);
+            assertThat(directoryLevel()).isEqualTo(4);
             store.client().admin().releaseFeatureLevel();
-            await(() -> directoryLevel() > 3);
             store.client().admin().releaseFeatureLevel();
         }
     }

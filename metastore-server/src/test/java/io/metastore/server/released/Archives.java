@@ -1,13 +1,11 @@
 package io.metastore.server.released;
 
 import static java.util.stream.Collectors.joining;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
-import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleListRequest;
 import io.metastore.api.rpc.AuthStatusRequest;
@@ -17,26 +15,16 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.server.MetaStoreServer;
-import io.metastore.server.config.ServerConfig.StorageEngine;
-import io.metastore.server.internal.features.backup.continuous.BackupCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.tukaani.xz.XZInputStream;
 
 /** The data that releases wrote, and its description in {@code released/expected.txt}. */

@@ -1,15 +1,16 @@
 package io.metastore.server.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.metastore.server.process.Eventually;
+
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
+import io.metastore.server.process.Eventually;
 import io.metastore.storage.cluster.FeatureLevel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.nio.file.Files;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,47 +1,27 @@
 package io.metastore.server.released;
 
-import static io.metastore.server.released.Archives.unpack;
 import static io.metastore.server.released.Archives.expected;
 import static io.metastore.server.released.Archives.state;
-import static java.util.stream.Collectors.joining;
+import static io.metastore.server.released.Archives.unpack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.hash.Hasher;
-import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.AuthGrpc;
-import io.metastore.api.rpc.AuthRoleListRequest;
-import io.metastore.api.rpc.AuthStatusRequest;
-import io.metastore.api.rpc.AuthUserListRequest;
-import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.LeaseLeasesRequest;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.features.backup.continuous.BackupCommand;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
-import java.util.TreeMap;
 import java.util.function.Consumer;
-import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.tukaani.xz.XZInputStream;
 
 /** Opens data directories and backups that releases wrote. {@code released/expected.txt} describes them. */
 @Timeout(120)

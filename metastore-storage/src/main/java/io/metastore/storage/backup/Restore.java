@@ -35,6 +35,9 @@ import java.util.function.LongConsumer;
  * etcdutl/snapshot/v3_snapshot.go).
  */
 public final class Restore {
+    /** Each member imports its own state, some with c54203ad, and all must begin with the same profiles. */
+    private static final int IMPORTED_LEVEL = 2;
+
     private static final int LEASES_PER_BATCH = 1 << 14;
 
     private final KvEngine engine;
@@ -109,7 +112,7 @@ public final class Restore {
         write();
     }
 
-    /** Members that have served under etcd would count as the oldest release until they start. */
+    /** Members that have served under etcd keep the cluster's level down until they start. */
     private static LevelRecord importedProfiles(List<Member> members) {
         LevelRecord.Builder record = LevelRecord.newBuilder();
         for (Member member : members) {
@@ -117,8 +120,8 @@ public final class Restore {
                 record.addProfiles(MemberProfile.newBuilder()
                         .setMemberId(member.id())
                         .setSupportedLevel(FeatureLevel.supported())
-                        .setAcceptedLevel(FeatureLevel.STANDBY)
-                        .setDirectoryLevel(FeatureLevel.STANDBY));
+                        .setAcceptedLevel(IMPORTED_LEVEL)
+                        .setDirectoryLevel(IMPORTED_LEVEL));
             }
         }
         return record.build();

@@ -46,33 +46,32 @@ public final class Levels {
                         .orElse(FeatureLevel.INITIAL))
                 .min()
                 .orElse(FeatureLevel.supported()));
-        List<Member> limiting = members.stream()
-                .filter(member -> !member.learner() || !checksItsCapacity(member))
-                .toList();
+        List<Member> voters =
+                members.stream().filter(member -> !member.learner()).toList();
         capacity = Capacity.newBuilder()
-                .setHeapBytes(smallest(limiting, Capacity::getHeapBytes))
-                .setAuthBytes(smallest(limiting, Capacity::getAuthBytes))
+                .setHeapBytes(smallest(voters, Capacity::getHeapBytes))
+                .setAuthBytes(smallest(voters, Capacity::getAuthBytes))
                 .setDataBytes(smallest(members, Capacity::getDataBytes))
                 .setRequestBytes(smallest(members, Capacity::getRequestBytes))
                 .build();
     }
 
-    /** The level that all active members have accepted. */
+    /** The level that all active members have accepted. After an import or a full stop, it is low until all have started. */
     public int level() {
         return level;
     }
 
-    /** The highest level that the hold and all known binaries allow, given that the caller runs this release. */
-    public int ceiling(long caller) {
+    /** The highest level that the hold and all known binaries allow, given the level of the caller's binary. */
+    public int ceiling(long caller, int supported) {
         return capped(profiles.values().stream()
                 .filter(profile -> profile.getMemberId() != caller)
                 .mapToInt(MemberProfile::getSupportedLevel)
-                .reduce(FeatureLevel.supported(), Math::min));
+                .reduce(supported, Math::min));
     }
 
     /**
      * The smallest published sizes, or {@code Long.MAX_VALUE} where there is none. Learners do not limit leases, users
-     * and roles, which grow slowly enough for a learner to stop in time, unless they may run a release that does not stop.
+     * and roles, which grow slowly enough for a learner to stop in time.
      */
     public Capacity capacity() {
         return capacity;
@@ -124,7 +123,7 @@ public final class Levels {
         return new Levels(members, merged.build());
     }
 
-    /** An older release would miss a new identity, and could accept a different one after its upgrade. */
+    /** Stored logs can hold a new identity that was proposed below its level, and that no member has adopted. */
     private boolean adoptsHistoryOf(LevelRecord other) {
         boolean isNew = other.getProfilesCount() == 0;
         return other.hasHistory()
@@ -156,12 +155,6 @@ public final class Levels {
                         .setLevel(heldLevel)
                         .setVersion(Math.max(minVersion, hold.getVersion() + 1)))
                 .build());
-    }
-
-    private boolean checksItsCapacity(Member member) {
-        return profile(member.id())
-                .filter(profile -> profile.getAcceptedLevel() >= FeatureLevel.PROFILES)
-                .isPresent();
     }
 
     private int capped(int wanted) {

@@ -7,7 +7,6 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineReader;
-import io.metastore.storage.internal.FormatRecord;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -60,13 +59,6 @@ public final class MemberStore {
      */
     public List<Member> members() {
         return published.members;
-    }
-
-    /** The lowest {@link FeatureLevel} that a member needs to read the stored rows correctly. Reads the engine. */
-    public int dataLevel() {
-        return FormatRecord.needsLevel2(key -> engine.get(Bucket.META, key) != null)
-                ? FeatureLevel.STANDBY
-                : FeatureLevel.INITIAL;
     }
 
     public Levels levels() {
@@ -179,23 +171,16 @@ public final class MemberStore {
      */
     public void put(EngineBatch batch, Member member) {
         members.put(member.id(), member);
-        // Earlier releases found a cluster again if it has removed all members. The row below replaces the removal's.
+        // A stored log can found a cluster again after it has removed all members. The row below replaces the
+        // removal's.
         removed.remove(member.id());
         batch.put(Bucket.MEMBER, keyOf(member.id()), member.encode());
         changed = true;
     }
 
-    /** Apply thread. The row is in no hash and no backup, because members of older releases do not update it. */
+    /** Apply thread. The row is in no hash and no backup, because it can differ in data from below level 3. */
     public void mergeLevels(EngineBatch batch, LevelRecord record) {
-        Levels merged = new Levels(members.values(), levels).merge(record);
-        levels = merged.toRecord();
-        if (merged.level() >= FeatureLevel.STANDBY) {
-            batch.put(Bucket.META, FormatRecord.level2Key(), new byte[0]);
-        } else {
-            batch.delete(Bucket.META, FormatRecord.level2Key());
-        }
-        boolean flagged = merged.level() >= FeatureLevel.STANDBY || dataLevel() >= FeatureLevel.STANDBY;
-        batch.put(Bucket.META, FormatRecord.key(), flagged ? FormatRecord.flagged() : FormatRecord.plain());
+        levels = new Levels(members.values(), levels).merge(record).toRecord();
         batch.put(Bucket.META, LEVELS, levels.toByteArray());
         changed = true;
     }

@@ -1,18 +1,21 @@
 package io.metastore.storage.engine;
 
-import io.metastore.storage.internal.FormatRecord;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored format version, which keeps an older release from misreading newer data.
+ * The stored format version, which keeps a release from misreading newer data.
  */
 final class FormatVersion {
-    static final int CURRENT = FormatRecord.VERSION;
+    /** Since version 2, a key's newest record may omit its value, which is then stored only in history. */
+    static final int CURRENT = 2;
 
-    private static final byte[] KEY = FormatRecord.key();
+    /** Stored versions can have this bit, which has no meaning. */
+    private static final int IGNORED_BIT = 1 << 16;
+
+    private static final byte[] KEY = "format".getBytes(StandardCharsets.US_ASCII);
 
     private FormatVersion() {}
 
@@ -23,7 +26,7 @@ final class FormatVersion {
             write(engine);
             return;
         }
-        int version = stored.length == Integer.BYTES ? ByteBuffer.wrap(stored).getInt() & ~FormatRecord.STAGED : -1;
+        int version = stored.length == Integer.BYTES ? ByteBuffer.wrap(stored).getInt() & ~IGNORED_BIT : -1;
         if (version < 1) {
             throw new EngineException(String.format(Locale.ROOT, "%s: the format version is damaged", where));
         }
@@ -36,13 +39,7 @@ final class FormatVersion {
                     CURRENT));
         }
         if (version < CURRENT) {
-            write(engine); // older releases cannot read the records written from now on
-        }
-        if (!Arrays.equals(stored, FormatRecord.flagged())
-                && FormatRecord.staysFlagged(key -> engine.get(Bucket.META, key) != null)) {
-            EngineBatch batch = engine.newBatch();
-            batch.put(Bucket.META, KEY, FormatRecord.flagged());
-            engine.write(batch);
+            write(engine); // the records written from now on have the current format
         }
     }
 

@@ -3,8 +3,8 @@ package io.metastore.storage.mvcc;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineReader;
-import io.metastore.storage.internal.FormatRecord;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /**
  * The revision of the latest restore with {@code --bump-revision}. etcdutl writes an empty record there, which etcd
@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  */
 public final class RevisionBump {
     public static final long NONE = 0;
-    private static final byte[] KEY = FormatRecord.revisionBumpKey();
+    private static final byte[] KEY = "mvcc.bump".getBytes(StandardCharsets.US_ASCII);
 
     private RevisionBump() {}
 
@@ -22,7 +22,7 @@ public final class RevisionBump {
     }
 
     public static void write(EngineBatch batch, long revision) {
-        batch.put(Bucket.META, FormatRecord.key(), FormatRecord.flagged());
+
         batch.put(
                 Bucket.META,
                 KEY,

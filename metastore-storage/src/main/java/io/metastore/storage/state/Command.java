@@ -48,7 +48,7 @@ public sealed interface Command {
 
     /** The {@link FeatureLevel} that the cluster needs before this command may be proposed. */
     default int level() {
-        return FeatureLevel.INITIAL;
+        return FeatureLevel.MINIMUM;
     }
 
     record Put(PutRequest request) implements Command {
@@ -364,11 +364,6 @@ public sealed interface Command {
             return txn.standby().apply(step) ? txn.applied() : new Outcome.Rejected(EtcdError.LEADER_CHANGED);
         }
 
-        @Override
-        public int level() {
-            return FeatureLevel.STANDBY;
-        }
-
         /** Omits values and password hashes. */
         @Override
         public String toString() {
@@ -376,7 +371,7 @@ public sealed interface Command {
         }
     }
 
-    /** Updates the members' profiles. Releases before {@link FeatureLevel#PROFILES} read it as a {@link NoOp}. */
+    /** Updates the members' profiles. The log stores it as a field of a {@link NoOp}. */
     record MergeLevels(LevelRecord levels) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {

@@ -8,7 +8,6 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.EngineReader;
-import io.metastore.storage.internal.FormatRecord;
 import io.metastore.storage.internal.StandbyRows;
 import java.util.HashMap;
 import java.util.Locale;
@@ -49,9 +48,7 @@ final class StandbyStore {
     }
 
     void set(EngineBatch batch, StandbyState.Builder state) {
-        if (!now.getActive()) {
-            batch.put(Bucket.META, FormatRecord.key(), FormatRecord.flagged());
-        }
+
         now = state.build();
         batch.put(Bucket.META, StandbyRows.stateKey(), now.toByteArray());
     }

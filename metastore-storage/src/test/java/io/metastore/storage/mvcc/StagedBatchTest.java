@@ -11,8 +11,6 @@ import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
-import io.metastore.storage.internal.FormatRecord;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -97,9 +95,7 @@ class StagedBatchTest {
         store.apply(txn -> putAll(txn, "a"));
         List<String> rows = rows(engine);
         replaceAll(store.mvcc.writer());
-        assertThat(ByteBuffer.wrap(engine.get(Bucket.META, FormatRecord.key())).getInt())
-                .as("a version that releases without rollback refuse")
-                .isGreaterThan(2);
+        assertThat(rows(engine)).as("chunks are staged").isNotEqualTo(rows);
 
         AtomicInteger writes = new AtomicInteger();
         engine.afterWrite = () -> {

@@ -1,6 +1,5 @@
 package io.metastore.server.internal.replication;
 
-import io.metastore.raft.Proposal;
 import io.metastore.storage.state.EntryOrigin;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -32,7 +31,7 @@ public final class OwnProposals {
         final CommandProposal proposal;
         /** Whether a leader may have appended it, or still may. */
         boolean sent;
-        /** While sent: the only term in which it may be appended, or {@link Proposal#ANY_TERM}. */
+        /** While sent: the only term in which it may be appended. */
         long term;
         /** Whether a snapshot replaced entries while it was sent. */
         boolean skipped;
@@ -177,7 +176,7 @@ public final class OwnProposals {
     }
 
     private boolean hasEnded(long term) {
-        return term != Proposal.ANY_TERM && term < appliedTerm;
+        return term < appliedTerm;
     }
 
     private static int sizeOf(CommandProposal proposal) {

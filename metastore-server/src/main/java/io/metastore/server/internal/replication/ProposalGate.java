@@ -1,14 +1,14 @@
 package io.metastore.server.internal.replication;
 
+import com.google.common.annotations.VisibleForTesting;
 import io.grpc.Status;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.cluster.Levels;
-import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.EntryCommands;
 import io.metastore.storage.state.StateMachine;
 import java.util.Locale;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,19 +18,16 @@ public final class ProposalGate {
     private static final int COMMAND_OVERHEAD_BYTES = 256 << 10;
 
     private final StateMachine state;
+    private final ToIntFunction<Command> levelOf;
 
     public ProposalGate(StateMachine state) {
-        this.state = state;
+        this(state, Command::level);
     }
 
-    /**
-     * Whether a proposal to this leader may be bound to a term. A new cluster assumes the highest level until its members
-     * have published their profiles.
-     */
-    boolean acceptsTermBoundProposals(long leader) {
-        Levels levels = state.members().levels();
-        return levels.level() >= FeatureLevel.TERM_BOUND_PROPOSALS
-                && levels.profile(leader).isPresent();
+    @VisibleForTesting
+    ProposalGate(StateMachine state, ToIntFunction<Command> levelOf) {
+        this.state = state;
+        this.levelOf = levelOf;
     }
 
     /** Returns the status that rejects a command of this encoded size, or null. */
@@ -47,7 +44,7 @@ public final class ProposalGate {
         return refusalByLevel(command);
     }
 
-    /** Checks a forwarded entry on the leader. Its sender may lag behind, or run an older release. */
+    /** Checks a forwarded entry on the leader. Its sender may lag behind. */
     @Nullable
     Status refusal(EntryCommands entry) {
         for (Command command : entry.commands()) {
@@ -60,13 +57,13 @@ public final class ProposalGate {
     }
 
     private @Nullable Status refusalByLevel(Command command) {
-        return command.level() <= ClusterLevel.of(state)
+        return levelOf.applyAsInt(command) <= clusterLevel()
                 ? null
                 : Status.FAILED_PRECONDITION.withDescription(String.format(
                         Locale.ROOT,
                         "metastore: this needs feature level %d, but the cluster has level %d; upgrade all members first",
-                        command.level(),
-                        ClusterLevel.of(state)));
+                        levelOf.applyAsInt(command),
+                        clusterLevel()));
     }
 
     /** A new member publishes its profile together with its attributes. Until then it neither serves nor votes. */
@@ -77,10 +74,15 @@ public final class ProposalGate {
                         : Stream.empty())
                 .filter(profile -> profile.getMemberId() == entry.memberId())
                 .mapToInt(MemberProfile::getSupportedLevel)
-                .reduce(FeatureLevel.PROFILES - 1, Math::max);
-        return supported >= ClusterLevel.of(state) || !state.members().isJoining(entry.memberId())
+                .reduce(FeatureLevel.MINIMUM, Math::max);
+        return supported >= clusterLevel() || !state.members().isJoining(entry.memberId())
                 ? null
-                : Status.FAILED_PRECONDITION.withDescription("the new member's release does not support feature level "
-                        + ClusterLevel.of(state) + "; upgrade it");
+                : Status.FAILED_PRECONDITION.withDescription(
+                        "the new member's release does not support feature level " + clusterLevel() + "; upgrade it");
+    }
+
+    /** Every running member supports the minimum, even before its profile says so. */
+    private int clusterLevel() {
+        return Math.max(FeatureLevel.MINIMUM, state.members().levels().level());
     }
 }

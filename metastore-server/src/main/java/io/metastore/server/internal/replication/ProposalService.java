@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 public final class ProposalService {
     private static final Logger LOG = LoggerFactory.getLogger(ProposalService.class);
 
-    /** The request is the entry, which the leader may append in any term. */
-    static final String IN_ANY_TERM = "Propose";
+    /** The request is the entry, which the leader may append in any term. c54203ad sends it while a cluster forms. */
+    private static final String IN_ANY_TERM = "Propose";
 
     /** The request is the entry, followed by the only term in which it may be appended, as eight big-endian bytes. */
     static final String IN_TERM = "ProposeInTerm";

@@ -4,7 +4,6 @@ import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.PeerTransport;
-import io.metastore.raft.Proposal;
 import io.metastore.raft.RaftException;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.internal.base.metrics.RequestMetrics;
@@ -429,9 +428,7 @@ public final class Proposer implements AutoCloseable {
 
     private void route(CommandProposal proposal) {
         Leadership leadership = cluster.leadership();
-        long term = leadership.self() || gate.acceptsTermBoundProposals(leadership.leaderMemberId())
-                ? leadership.term()
-                : Proposal.ANY_TERM;
+        long term = leadership.term();
         if (!leadership.hasLeader() || !own.send(proposal, term)) {
             park(proposal);
         } else if (leadership.self()) {
@@ -454,11 +451,8 @@ public final class Proposer implements AutoCloseable {
 
     private void forward(CommandProposal proposal, long leader, long term) {
         Duration timeout = Duration.ofNanos(timeoutNanos);
-        CompletableFuture<byte[]> response = term == Proposal.ANY_TERM
-                ? cluster.forward(
-                        leader, ProposalService.IN_ANY_TERM, proposal.data().array(), timeout)
-                : cluster.forward(
-                        leader, ProposalService.IN_TERM, ProposalService.inTerm(proposal.data(), term), timeout);
+        CompletableFuture<byte[]> response = cluster.forward(
+                leader, ProposalService.IN_TERM, ProposalService.inTerm(proposal.data(), term), timeout);
         var unused = response.whenComplete((applied, failure) -> {
             if (failure instanceof PeerException known) {
                 notProposed(proposal, known);

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
-import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.raft.RaftConfig;
@@ -137,26 +136,6 @@ class OneHistoryTest extends VolumeScenario {
         } catch (Exception exited) {
             return false;
         }
-    }
-
-    @Test
-    void forceBelowLevel4EvictsNobody() throws Exception {
-        startAll("new");
-        var unused = MaintenanceGrpc.newBlockingStub(a.voter().channel())
-                .downgrade(DowngradeRequest.newBuilder()
-                        .setAction(DowngradeRequest.DowngradeAction.ENABLE)
-                        .setVersion("level-3")
-                        .build());
-        Eventually.await(LocalCluster.BOUND, () -> "no member has a history", () -> initial.stream()
-                .noneMatch(node -> node.isMarked("history")));
-        initial.forEach(Node::kill);
-        a.launch("new", FORCE).put("abandoned");
-
-        Stream.of(b, c).forEach(node -> node.launch("new"));
-
-        Eventually.await(LocalCluster.BOUND, () -> "the old cluster exits or refuses writes", () -> Stream.of(b, c)
-                .anyMatch(node -> node.isMarked("superseded") || hasAlarm(node)));
-        assertThat(initial).noneMatch(node -> node.isMarked("removed"));
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.metastore.server.internal.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.raft.Proposal;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.base.metrics.RequestMetrics;
 import io.metastore.storage.state.EntryOrigin;
@@ -55,15 +54,6 @@ class OwnProposalsTest {
         own.applied(6);
         assertThat(lost).containsExactly(missing);
         assertThat(unknown).isEmpty();
-    }
-
-    @Test
-    void proposalWithoutATermIsNeverLost() {
-        sent(Proposal.ANY_TERM);
-
-        own.applied(9);
-
-        assertThat(lost).isEmpty();
     }
 
     /** Both the refusal and the new term would otherwise lead to another attempt. */

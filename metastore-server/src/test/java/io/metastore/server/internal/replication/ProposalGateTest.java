@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ProposalGateTest {
+    private static final int NEXT = FeatureLevel.MINIMUM + 1;
     private static final Command BEGIN =
             new Command.Standby(StandbyStep.newBuilder().setBegin(true).build());
     private static final Member JOINER = new Member(2, "", List.of("http://b:2380"), List.of(), false);
@@ -38,23 +39,24 @@ class ProposalGateTest {
 
     @Test
     void commandWaitsForItsLevel() {
-        assertThat(gate.refusal(BEGIN, 1).getDescription()).contains("needs feature level 2");
-        assertThat(gate.refusal(new EntryCommands(1, 1, List.of(BEGIN)))).isNotNull();
+        ProposalGate later = new ProposalGate(state, command -> NEXT);
+        apply(profile(1, FeatureLevel.MINIMUM));
+        assertThat(later.refusal(BEGIN, 1).getDescription()).contains("needs feature level " + NEXT);
+        assertThat(later.refusal(new EntryCommands(1, 1, List.of(BEGIN)))).isNotNull();
 
-        apply(profile(1, FeatureLevel.STANDBY));
-        assertThat(gate.refusal(BEGIN, 1)).isNull();
+        apply(profile(1, NEXT));
+        assertThat(later.refusal(BEGIN, 1)).isNull();
     }
 
     @Test
-    void upgradedStandbyContinuesBeforeItKnowsItsPeers() {
-        apply(BEGIN);
-
+    void commandOfTheMinimumLevelNeedsNoProfiles() {
+        assertThat(state.members().levels().level()).isLessThan(FeatureLevel.MINIMUM);
         assertThat(gate.refusal(BEGIN, 1)).isNull();
     }
 
     @Test
     void smallestMemberLimitsTheStepsOfAStandby() {
-        apply(profile(1, FeatureLevel.PROFILES));
+        apply(profile(1, FeatureLevel.MINIMUM));
 
         assertThat(gate.refusal(BEGIN, 2 << 20)).isNull();
         assertThat(gate.refusal(BEGIN, 3 << 20).getDescription()).contains("too large for the smallest member");
@@ -63,12 +65,13 @@ class ProposalGateTest {
     @Test
     void olderReleaseJoinsOnlyAtItsOwnLevel() {
         Command publish = new Command.PublishMember(JOINER.started("b", List.of()));
-        apply(profile(1, FeatureLevel.STANDBY));
-        assertThat(gate.refusal(new EntryCommands(2, 1, List.of(publish)))).isNull();
+        EntryCommands older = new EntryCommands(2, 1, List.of(publish, profile(2, FeatureLevel.MINIMUM)));
+        apply(profile(1, FeatureLevel.MINIMUM));
+        assertThat(gate.refusal(older)).isNull();
 
-        apply(profile(1, FeatureLevel.PROFILES));
-        assertThat(gate.refusal(new EntryCommands(2, 1, List.of(publish)))).isNotNull();
-        assertThat(gate.refusal(new EntryCommands(2, 1, List.of(publish, profile(2, FeatureLevel.PROFILES)))))
+        apply(profile(1, NEXT));
+        assertThat(gate.refusal(older)).isNotNull();
+        assertThat(gate.refusal(new EntryCommands(2, 1, List.of(publish, profile(2, NEXT)))))
                 .isNull();
     }
 

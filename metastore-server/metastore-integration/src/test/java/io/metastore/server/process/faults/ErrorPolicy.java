@@ -2,7 +2,7 @@ package io.metastore.server.process.faults;
 
 /** The calls that may fail in a round. */
 enum ErrorPolicy {
-    /** Any call may fail, as on most mutants, or below the current feature level. The round runs no {@link SessionClients}. */
+    /** Any call may fail, as on most mutants. The round runs no {@link SessionClients}. */
     ANY,
     /** Calls may fail during any fault or election, as on etcd. */
     DURING_FAULTS,

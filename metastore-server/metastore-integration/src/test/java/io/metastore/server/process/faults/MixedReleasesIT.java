@@ -6,7 +6,6 @@ import io.metastore.server.ProcFs;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
-import io.metastore.storage.cluster.FeatureLevel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Changes the leader of a cluster in which one member runs the release that {@code -Dupgrade.from} names. No write may
- * be applied twice. Calls may fail on any member only if that release holds the cluster at a lower feature level.
+ * be applied twice.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+", disabledReason = "run by .ci/rolling-upgrade")
@@ -49,17 +48,12 @@ class MixedReleasesIT {
         FaultReport report = new FaultReport();
 
         new FaultRound(earlier, directory, plan, report)
-                .allowingErrors(
-                        ReleaseChanges.earlierLevel() == FeatureLevel.supported()
-                                ? ErrorPolicy.WITHOUT_QUORUM
-                                : ErrorPolicy.ANY)
                 .run(member -> {}, cluster -> upgrade(cluster.members().subList(1, 3), current));
 
         System.out.println(report);
         assertThat(report.violations()).as("%s", report).isEmpty();
     }
 
-    /** A new cluster starts at its first leader's feature level, so the earlier release must found it. */
     private static void upgrade(List<ProcessMember> members, Program current) {
         members.forEach(ProcessMember::kill);
         members.forEach(member -> member.runBy(current).launch());

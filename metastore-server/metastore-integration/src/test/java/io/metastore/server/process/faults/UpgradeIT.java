@@ -1,25 +1,26 @@
 package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
 import io.metastore.server.process.StateComparison;
+import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.EventLog;
-import io.metastore.storage.cluster.FeatureLevel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -28,14 +29,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Upgrades, rolls back and upgrades again under load, with kills, and checks the history. {@code -Dupgrade.from} names the
- * launcher of the earlier release, and {@code -Dupgrade.level} its feature level, if it prints none. {@code -Dupgrade.rounds}
- * above 1 selects the long form, with more rollbacks, interrupted preparations and a standby of three members.
+ * launcher of the earlier release. {@code -Dupgrade.rounds} above 1 selects the long form, with more rollbacks and a
+ * standby of three members.
  * {@code -Dupgrade.engine} sets the storage engine.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+", disabledReason = "run by .ci/rolling-upgrade")
 class UpgradeIT {
-    private static final int LEVEL = ReleaseChanges.earlierLevel();
+
     private static final int ROUNDS = Integer.getInteger("upgrade.rounds", 1);
     private static final boolean LONG = ROUNDS > 1;
     private static final Duration TIMEOUT = FaultContext.WORK_TIMEOUT;
@@ -61,16 +62,13 @@ class UpgradeIT {
             assertOneIdentity(cluster);
 
             assertRestores(backup, history, current);
-            if (LEVEL >= FeatureLevel.STANDBY) {
-                assertRestores(backup, history, earlier);
-            }
-            assertEarlierReleaseJoinsOnlyAtItsLevel(cluster);
+            assertRestores(backup, history, earlier);
+            assertEarlierReleaseJoins(cluster);
         }
     }
 
     @Test
     void standbyKeepsFollowing() throws Exception {
-        assumeTrue(LEVEL >= FeatureLevel.STANDBY, "the release has no standby");
         try (ProcessCluster source = new ProcessCluster(current, directory.resolve("source"), 1).start();
                 ClusterLoad load = new ClusterLoad(source, seed, false, pace)) {
             load.start();
@@ -91,20 +89,83 @@ class UpgradeIT {
         }
     }
 
-    private void goBackAndForth(ProcessCluster cluster, String[] flags, Runnable awaitProgress) throws Exception {
+    @Test
+    void importedClusterRunsWithBothReleases() throws Exception {
+        takeOverFromEtcd(cluster -> cluster.members().forEach(ProcessMember::stop));
+    }
+
+    @Test
+    void restoredClusterRunsWithBothReleases() throws Exception {
+        takeOverFromEtcd(cluster -> {
+            Path snapshot = directory.resolve("snapshot.db");
+            ReleaseChanges.run(
+                    Binaries.etcdctl().toString(),
+                    "--endpoints=" + cluster.member(0).endpoint(),
+                    "snapshot",
+                    "save",
+                    snapshot.toString());
+            cluster.members().forEach(ProcessMember::kill);
+            String peers = cluster.members().stream()
+                    .map(member -> member.memberName() + "=" + member.peerUrl())
+                    .collect(Collectors.joining(","));
+            for (ProcessMember member : cluster.members()) {
+                FileTrees.delete(member.dataDir());
+                ReleaseChanges.run(
+                        toolOf(member.program()),
+                        "snapshot",
+                        "restore",
+                        snapshot.toString(),
+                        "--data-dir=" + member.dataDir(),
+                        "--name=" + member.memberName(),
+                        "--initial-cluster=" + peers,
+                        "--initial-advertise-peer-urls=" + member.peerUrl());
+            }
+        });
+    }
+
+    private interface Handover {
+        /** Stops etcd, and leaves its data in the members' directories. */
+        void run(ProcessCluster cluster) throws Exception;
+    }
+
+    /** Both releases take part in the first start. Then each member changes to the other release, under load. */
+    private void takeOverFromEtcd(Handover handover) throws Exception {
+        System.out.println("seed " + seed);
+        Random random = new Random(seed);
+        try (ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3).start();
+                ClusterLoad load = new ClusterLoad(cluster, seed, true, pace)) {
+            assertThat(load.put(0, "from etcd", 0)).isEqualTo(Outcome.OK);
+            cluster.members().forEach(UpgradeIT::awaitLinearizableRead);
+            cluster.member(0).runBy(earlier);
+            cluster.member(1).runBy(current);
+            cluster.member(2).runBy(random.nextBoolean() ? earlier : current);
+            handover.run(cluster);
+            cluster.start();
+            load.reconnect();
+            load.start();
+
+            ReleaseChanges changes = new ReleaseChanges(cluster, earlier, current, random, () -> awaitWrites(load, 3));
+            changes.awaitLevel();
+            assertOneIdentity(cluster);
+            changes.swap();
+
+            check(load, 3);
+            assertOneIdentity(cluster);
+        }
+    }
+
+    private static String toolOf(Program release) {
+        return Path.of(release.command().get(0)).resolveSibling("metastore").toString();
+    }
+
+    private void goBackAndForth(ProcessCluster cluster, String[] flags, Runnable awaitProgress) {
         System.out.println("seed " + seed);
         ReleaseChanges changes = new ReleaseChanges(
-                cluster, earlier.withFlags(flags), current.withFlags(flags), LEVEL, new Random(seed), awaitProgress);
+                cluster, earlier.withFlags(flags), current.withFlags(flags), new Random(seed), awaitProgress);
         awaitProgress.run();
         changes.abandonUpgrade(LONG ? 2 : cluster.members().size() / 2);
         changes.upgrade();
-        if (LEVEL < FeatureLevel.supported()) {
-            changes.assertUnpreparedRollbackIsRefused();
-        }
         for (int round = 0; round < ROUNDS; round++) {
-            if (round > 0 && LEVEL < FeatureLevel.supported()) {
-                changes.interruptPreparation();
-            }
             changes.rollBack();
             changes.upgrade();
         }
@@ -120,31 +181,19 @@ class UpgradeIT {
         }
     }
 
-    private void assertEarlierReleaseJoinsOnlyAtItsLevel(ProcessCluster cluster) {
+    private void assertEarlierReleaseJoins(ProcessCluster cluster) {
         ProcessMember joiner = cluster.newLearner(ProcessMember::peerPort).runBy(earlier);
         new AdminClient(cluster.member(0)).addLearner(joiner);
-        if (LEVEL == FeatureLevel.supported()) {
-            joiner.start();
-            return;
-        }
-        joiner.launch();
-        // A release that knows the cluster's level refuses itself. The leader rejects an older one.
-        String refusal =
-                LEVEL >= FeatureLevel.PROFILES ? "start this member with a newer release" : "etcdserver: not capable";
-        Eventually.await(TIMEOUT, joiner::logTail, () -> joiner.log().contains(refusal));
-        assertThat(joiner.hasBeenReady()).isFalse();
-        joiner.kill();
-        joiner.runBy(current).start();
+        joiner.start();
     }
 
     private void assertRestores(Path backup, EventLog history, Program starter) throws Exception {
         Path data = Files.createTempDirectory(directory, "restored").resolve("data");
-        String tool =
-                Path.of(current.command().get(0)).resolveSibling("metastore").toString();
+
         Eventually.answer(
                 TIMEOUT,
                 () -> ReleaseChanges.run(
-                        tool,
+                        toolOf(current),
                         "backup",
                         "restore",
                         backup.toString(),
@@ -165,7 +214,7 @@ class UpgradeIT {
         }
     }
 
-    /** A standby responds once it has caught up with its source. */
+    /** A member responds once it has caught up with its leader, and a standby with its source. */
     private static void awaitLinearizableRead(ProcessMember member) {
         ManagedChannel channel = member.channel();
         try {

@@ -24,6 +24,9 @@ public record Identity(long clusterId, long memberId) {
     /** Since format 2, the Raft log identifies members by ID. */
     private static final int OLDEST_FORMAT = 2;
 
+    /** The format of a restored or imported directory until its first start. c54203ad recognizes an unused restore by it. */
+    public static final int NEVER_STARTED = 2;
+
     public record Stored(Identity identity, int format) {}
 
     /**
@@ -93,7 +96,7 @@ public record Identity(long clusterId, long memberId) {
         String text = String.format(
                 Locale.ROOT,
                 "format=%d%ncluster-id=%x%nmember-id=%x%nchecksum=%s%n",
-                Math.max(OLDEST_FORMAT, level),
+                level,
                 clusterId,
                 memberId,
                 checksum());

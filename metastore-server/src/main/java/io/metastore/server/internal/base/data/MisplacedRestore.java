@@ -1,7 +1,6 @@
 package io.metastore.server.internal.base.data;
 
 import io.metastore.server.data.StartException;
-import io.metastore.storage.cluster.FeatureLevel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -64,7 +63,7 @@ public final class MisplacedRestore {
     private static boolean isUnusedRestore(Path directory) {
         try {
             return Files.exists(directory.resolve("member").resolve("restored-from"))
-                    && Identity.load(identityIn(directory)).format() < FeatureLevel.PROFILES;
+                    && Identity.load(identityIn(directory)).format() == Identity.NEVER_STARTED;
         } catch (StartException unreadable) {
             LOG.debug("cannot read the identity of a restored directory dir={}", directory, unreadable);
             return false;

@@ -1,25 +1,16 @@
 package io.metastore.server.internal.base.memory;
 
 import io.metastore.api.log.Capacity;
-import io.metastore.api.rpc.DeleteRangeRequest;
-import io.metastore.api.rpc.TxnRequest;
-import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.state.ClusterLevel;
-import io.metastore.storage.state.DeletionBound;
-import io.metastore.storage.state.LeaseBound;
 import io.metastore.storage.state.StateMachine;
 import java.util.OptionalLong;
 
 /**
  * The limits on proposals that follow from the members' replicated capacities. Thread-safe.
  *
- * <p>Every member keeps all leases on its heap, so the smallest voter limits their number. Deletes are limited only at
- * {@link FeatureLevel#INITIAL}, whose members build a revision on the heap. They report no heap size, so the smallest
- * known one stands in.
+ * <p>Every member keeps all leases on its heap, so the smallest voter limits their number.
  */
-@SuppressWarnings("deprecation") // the estimates for that level
 public final class ClusterLimits {
     /** A lease takes up to 400 bytes on the leader, and leases may fill an eighth of the heap. */
     static final int HEAP_BYTES_PER_LEASE = 8 * 400;
@@ -63,30 +54,6 @@ public final class ClusterLimits {
         long bytes = Math.min(
                 levels().capacity().getDataBytes(), own.getDataBytes() > 0 ? own.getDataBytes() : Long.MAX_VALUE);
         return bytes == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(bytes);
-    }
-
-    /** Whether a member may run a release of the initial level, now or after a prepared rollback. */
-    public boolean isUpgrading() {
-        return ClusterLevel.of(state) < FeatureLevel.STANDBY
-                && (state.members().members().size() > 1 || levels().isHeld());
-    }
-
-    /** The fraction of an old member's memory for deletes that the request needs; 0 if there is no old member. */
-    public double deletionShare(DeleteRangeRequest delete) {
-        return isUpgrading() ? new DeletionBound(state.store(), smallestHeap()).share(delete) : 0;
-    }
-
-    public double deletionShare(TxnRequest txn) {
-        return isUpgrading() ? new DeletionBound(state.store(), smallestHeap()).share(txn) : 0;
-    }
-
-    /** Whether all members can delete the lease's keys. Reads the engine during an upgrade. */
-    public boolean canRevoke(long lease) {
-        if (!isUpgrading()) {
-            return true;
-        }
-        LeaseBound bound = new LeaseBound(state, smallestHeap());
-        return !bound.hasManyKeys(lease) || !bound.isTooLarge(lease);
     }
 
     private long smallestHeap() {

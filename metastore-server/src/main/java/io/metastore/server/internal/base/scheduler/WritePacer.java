@@ -164,7 +164,7 @@ public final class WritePacer {
         }
     }
 
-    /** @param lag null if the member is down, or runs a release without this call */
+    /** @param lag null if the member is down */
     private synchronized void reported(long member, @Nullable Duration lag) {
         Voter voter = voters.get(member);
         if (voter != null) {

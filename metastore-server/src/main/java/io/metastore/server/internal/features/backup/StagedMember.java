@@ -9,7 +9,6 @@ import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.server.internal.replication.Applier;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.internal.Fsync;
@@ -46,17 +45,15 @@ public final class StagedMember {
         long index = members.size();
         try (DataDirectory data = DataDirectory.open(staging)) {
             data.logLocation().keepIn(walDir, identity.memberId());
-            int level;
+
             try (KvEngine engine = RocksEngine.open(data.state(), OfflineBudget.engine())) {
                 progress.begin("restoring", file.totalBytes());
                 StateMachine.restore(engine, file, members, bumpRevision, index, TERM, progress::at);
                 RaftSeed.write(
                         data.raft(), voters, index, TERM, directory -> engine.checkpoint(Applier.stateIn(directory)));
-                level = new MemberStore(engine).dataLevel();
             }
             Origin.of(file, System.currentTimeMillis()).toMarker().write(Origin.fileIn(staging.resolve("member")));
-            // After a rollback, a newer release restores for an older one. The first start raises the mark.
-            identity.write(data, level);
+            identity.write(data, Identity.NEVER_STARTED);
             if (walDir.isPresent()) {
                 relinkLog(data);
             }

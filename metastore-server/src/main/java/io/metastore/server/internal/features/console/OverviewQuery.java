@@ -7,7 +7,6 @@ import io.metastore.server.internal.base.metrics.Scrapes;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.PeerStatus;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.StateMachine;
 import java.util.Comparator;
 import java.util.List;
@@ -106,7 +105,7 @@ final class OverviewQuery {
                 leadership.term(),
                 state.store().currentRevision(),
                 viewer.readableKeyCount(state.store()),
-                ClusterLevel.of(state),
+                state.members().levels().level(),
                 viewer.isAdmin()
                         ? new Storage(
                                 state.dbSize(),

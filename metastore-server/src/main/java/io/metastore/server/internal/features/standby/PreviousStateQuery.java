@@ -35,7 +35,7 @@ final class PreviousStateQuery {
         LIST.serve(replica.peers(), none -> listLocal());
     }
 
-    /** Omits the members that are unreachable, or too old to know the request. */
+    /** Omits the members that are unreachable. */
     CompletableFuture<List<PreviousState>> all() {
         return Completions.callAll(replica.state().members().members(), this::of)
                 .thenApply(lists -> lists.values().stream()

@@ -3,7 +3,6 @@ package io.metastore.server.internal.member.metrics;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.storage.cluster.MemberStore;
-import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.StateMachine;
 import io.micrometer.core.instrument.Tags;
 import java.util.HashMap;
@@ -19,7 +18,7 @@ final class LevelMetrics {
         metrics.gauge(
                 "metastore_cluster_feature_level",
                 "The feature level that the cluster uses.",
-                () -> ClusterLevel.of(state));
+                () -> state.members().levels().level());
         metrics.gauge(
                 "metastore_cluster_feature_level_hold",
                 "The level at which an operator holds the cluster for a rollback; 0 if none.",

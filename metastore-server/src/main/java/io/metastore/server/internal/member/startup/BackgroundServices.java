@@ -81,7 +81,6 @@ record BackgroundServices(
         LeaseKeeper keeper = closer.register(new LeaseKeeper(
                 expiry,
                 state.leases(),
-                limits::canRevoke,
                 new RaftLeader(
                         raft,
                         () -> state.standby().getActive(),

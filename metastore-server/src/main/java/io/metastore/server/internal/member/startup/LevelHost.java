@@ -5,26 +5,19 @@ import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.LevelKeeper;
-import io.metastore.server.internal.replication.cluster.PeerStatus;
-import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.state.Command;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /** Connects the {@link LevelKeeper} to a running member. */
 final class LevelHost implements LevelKeeper.Host {
     private final DataDirectory data;
     private final Replica replica;
-    private final Duration timeout;
     private volatile int mark;
 
-    LevelHost(DataDirectory data, Replica replica, Duration timeout) throws StartException {
+    LevelHost(DataDirectory data, Replica replica) throws StartException {
         this.data = data;
         this.replica = replica;
-        this.timeout = timeout;
         this.mark = Identity.levelOf(data);
     }
 
@@ -36,11 +29,10 @@ final class LevelHost implements LevelKeeper.Host {
     @Override
     public void mark(int level) throws StartException {
         // A failed write may leave either mark, so the lower one counts until a write has succeeded.
-        int wanted = Math.max(level, FeatureLevel.PROFILES - 1);
-        if (wanted != mark || wanted != Identity.levelOf(data)) {
-            mark = Math.min(mark, wanted);
-            Identity.read(data).write(data, wanted);
-            mark = wanted;
+        if (level != mark || level != Identity.levelOf(data)) {
+            mark = Math.min(mark, level);
+            Identity.read(data).write(data, level);
+            mark = level;
         }
     }
 
@@ -55,10 +47,5 @@ final class LevelHost implements LevelKeeper.Host {
     @Override
     public void commit(Command command) throws ExecutionException, InterruptedException {
         var unused = replica.proposer().submitTogether(List.of(command)).get().orThrow();
-    }
-
-    @Override
-    public CompletableFuture<Optional<PeerStatus.Report>> poll(long peer) {
-        return PeerStatus.request(replica.peers(), peer, timeout);
     }
 }

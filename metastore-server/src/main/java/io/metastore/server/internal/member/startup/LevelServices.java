@@ -22,7 +22,6 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
-import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
@@ -50,7 +49,8 @@ final class LevelServices {
     LevelServices(ServerConfig config, DataDirectory data, KvEngine engine, Replica replica) throws StartException {
         Capacity own = capacityOf(config);
         state = replica.state();
-        keeper = new LevelKeeper(state, replica.memberId(), own, new LevelHost(data, replica, config.requestTimeout()));
+        keeper =
+                new LevelKeeper(state, replica.memberId(), FeatureLevel.supported(), own, new LevelHost(data, replica));
         capacity = new CapacityCheck(
                 state,
                 replica.memberId(),
@@ -62,7 +62,7 @@ final class LevelServices {
 
     /**
      * Gives a restored directory this release's level at its first start, as a new directory has it. Otherwise the member
-     * would count as upgraded, and stay at the lowest level until all peers respond.
+     * would count as upgraded, and raise its level only once it serves.
      */
     static void markIfRestored(DataDirectory data, StateMachine state) throws StartException {
         if (isRestored(state)) {
@@ -122,8 +122,8 @@ final class LevelServices {
         if (worker.isBusy()) {
             return;
         }
-        if (loggedLevel != ClusterLevel.of(state)) {
-            loggedLevel = ClusterLevel.of(state);
+        if (loggedLevel != state.members().levels().level()) {
+            loggedLevel = state.members().levels().level();
             LOG.info(
                     "cluster feature level is set feature-level={} supported={}",
                     loggedLevel,

@@ -3,10 +3,7 @@ package io.metastore.server.internal.member.startup;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
-import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.files.FileTrees;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
@@ -38,7 +35,7 @@ final class MemoryEngineSwitch {
         if (hasRocksState(data) && (DependencyCheck.hasRocksDb() || !RaftNode.hasTakenPart(data.raft()))) {
             LOG.info("loading the rocksdb state into the memory storage engine dir={}", data.state());
             engine.restore(data.state());
-            requireCapablePeers(data, new MemberStore(engine));
+
             // The backup of a full member slightly exceeds the engine's memory limit, and must still restore.
             if (engine.heapBytes() > shareBytes + shareBytes / 2) {
                 throw new EngineException("the data in " + data.state() + " needs " + engine.heapBytes()
@@ -64,16 +61,6 @@ final class MemoryEngineSwitch {
             Files.move(data.state(), obsolete, StandardCopyOption.ATOMIC_MOVE);
             Fsync.force(obsolete.resolveSibling("."));
             FileTrees.delete(obsolete);
-        }
-    }
-
-    /** A release of the initial level loads a memory snapshot into RocksDB as an empty store. */
-    private static void requireCapablePeers(DataDirectory data, MemberStore members) throws StartException {
-        if (members.members().size() > 1
-                && members.levels().level() < FeatureLevel.STANDBY
-                && Identity.levelOf(data) < FeatureLevel.PROFILES) {
-            throw new StartException(
-                    "--storage-engine cannot change while a peer may run a release of feature level 1: upgrade all members first");
         }
     }
 

@@ -9,7 +9,4 @@ import java.time.Duration;
  * @param healthyFor for how long it has been fit without interruption; zero if it is not fit now
  * @param reachedVoters the number of other voters with which it has connections in both directions
  */
-public record Candidacy(int priority, Duration healthyFor, int reachedVoters) {
-    /** Stands in for the report of a release without priorities, which the leader's own observations must judge. */
-    static final Candidacy UNREPORTED = new Candidacy(0, Duration.ofNanos(Long.MAX_VALUE), Integer.MAX_VALUE);
-}
+public record Candidacy(int priority, Duration healthyFor, int reachedVoters) {}

@@ -33,7 +33,7 @@ public final class LeadershipTransfer {
     /** Election timeouts for which a stopping leader stays, because its successor may need its vote. */
     private static final int MAX_ELECTION_TIMEOUTS = 7;
 
-    /** Notifies a member that an operator has chosen it as the leader of a term. Older releases reject it. */
+    /** Notifies a member that an operator has chosen it as the leader of a term. */
     private static final PeerMethod<Long, Body> HOLD = new PeerMethod<>("HoldLeadership", Codec.LONG, Codec.EMPTY);
 
     private final RaftNode raft;

@@ -11,14 +11,12 @@ import io.metastore.server.internal.net.peer.PeerNetwork;
 import io.metastore.server.internal.replication.Replica;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Exchanges status reports between members on demand. Every member responds, so that any one can run the console. */
 public final class PeerStatus {
@@ -31,37 +29,32 @@ public final class PeerStatus {
      * A receiver ignores further bytes.
      *
      * @param backupAgeSeconds NaN unless the member writes a continuous backup
-     * @param heap the two heap sizes of the member's capacity; null from a release of feature level 1
-     * @param levels the member's copy; null from a release before level 3
-     * @param candidacy null from a release without leader priorities
+     * @param heap the two heap sizes of the member's capacity, which c54203ad expects
+     * @param levels the member's copy, which c54203ad reads after an import
      */
     public record Report(
-            long appliedIndex,
-            double backupAgeSeconds,
-            @Nullable Capacity heap,
-            @Nullable LevelRecord levels,
-            @Nullable Candidacy candidacy) {
+            long appliedIndex, double backupAgeSeconds, Capacity heap, LevelRecord levels, Candidacy candidacy) {
         private static final int CANDIDACY_BYTES = 2 * Integer.BYTES + Long.BYTES;
 
-        /** The member's leader priority. A release without priorities has the default. */
+        /** The member's leader priority. */
         public int priority() {
-            return Objects.requireNonNullElse(candidacy, Candidacy.UNREPORTED).priority();
+            return candidacy.priority();
         }
 
         byte[] encode() {
-            Capacity sizes = Objects.requireNonNull(heap);
-            byte[] record = Objects.requireNonNull(levels).toByteArray();
-            Candidacy own = Objects.requireNonNull(candidacy);
+
+            byte[] record = levels.toByteArray();
+
             return ByteBuffer.allocate(3 * Long.BYTES + Double.BYTES + Integer.BYTES + record.length + CANDIDACY_BYTES)
                     .putLong(appliedIndex)
                     .putDouble(backupAgeSeconds)
-                    .putLong(sizes.getHeapBytes())
-                    .putLong(sizes.getDataBytes())
+                    .putLong(heap.getHeapBytes())
+                    .putLong(heap.getDataBytes())
                     .putInt(record.length)
                     .put(record)
-                    .putInt(own.priority())
-                    .putLong(own.healthyFor().toNanos())
-                    .putInt(own.reachedVoters())
+                    .putInt(candidacy.priority())
+                    .putLong(candidacy.healthyFor().toNanos())
+                    .putInt(candidacy.reachedVoters())
                     .array();
         }
 
@@ -70,16 +63,12 @@ public final class PeerStatus {
             return new Report(
                     fields.getLong(),
                     fields.getDouble(),
-                    fields.hasRemaining()
-                            ? Capacity.newBuilder()
-                                    .setHeapBytes(fields.getLong())
-                                    .setDataBytes(fields.getLong())
-                                    .build()
-                            : null,
-                    fields.hasRemaining() ? decodeLevels(fields) : null,
-                    fields.hasRemaining()
-                            ? new Candidacy(fields.getInt(), Duration.ofNanos(fields.getLong()), fields.getInt())
-                            : null);
+                    Capacity.newBuilder()
+                            .setHeapBytes(fields.getLong())
+                            .setDataBytes(fields.getLong())
+                            .build(),
+                    decodeLevels(fields),
+                    new Candidacy(fields.getInt(), Duration.ofNanos(fields.getLong()), fields.getInt()));
         }
 
         private static LevelRecord decodeLevels(ByteBuffer fields) {
@@ -124,7 +113,7 @@ public final class PeerStatus {
         };
     }
 
-    /** Requests a member's report. It is empty if the member is unreachable or too old to know the request. */
+    /** Requests a member's report. It is empty if the member is unreachable. */
     public CompletableFuture<Optional<Report>> of(long member) {
         if (member == replica.memberId()) {
             return CompletableFuture.completedFuture(Optional.of(local()));

@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -185,7 +184,7 @@ public final class PriorityKeeper {
     }
 
     private Voter judge(long voter, PeerStatus.Report report, Poll poll) {
-        Candidacy candidacy = Objects.requireNonNullElse(report.candidacy(), Candidacy.UNREPORTED);
+        Candidacy candidacy = report.candidacy();
         Duration connected = peers.connectedFor(voter);
         Duration healthyFor = connected == null || report.appliedIndex() < poll.requiredIndex() || !mayLead(voter)
                 ? Duration.ZERO

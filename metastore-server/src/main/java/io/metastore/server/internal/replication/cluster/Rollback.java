@@ -42,7 +42,7 @@ public final class Rollback {
         this.timeout = timeout;
     }
 
-    /** Parses a downgrade target such as {@code level-2}; empty for any other text. */
+    /** Parses a downgrade target such as {@code level-4}; empty for any other text. */
     public static OptionalInt parse(String target) {
         Matcher matcher = TARGET.matcher(target);
         return matcher.matches() ? OptionalInt.of(Integer.parseInt(matcher.group(1))) : OptionalInt.empty();
@@ -51,7 +51,7 @@ public final class Rollback {
     /** Fails unless the cluster can go to the level. */
     public CompletableFuture<Void> validate(Requester requester, int level) {
         // A proposal brings this member up to date.
-        return submit.apply(requester, new Command.NoOp()).thenRunAsync(() -> requirePossible(level), timer);
+        return submit.apply(requester, new Command.NoOp()).thenRunAsync(() -> requireSupported(level), timer);
     }
 
     /** Completes when a release of the level can start on every member's directory. Can be repeated. */
@@ -70,24 +70,12 @@ public final class Rollback {
         return hold(requester, 0);
     }
 
-    private void requirePossible(int level) {
-        if (level < FeatureLevel.INITIAL || level > FeatureLevel.supported()) {
+    private static void requireSupported(int level) {
+        if (level < FeatureLevel.MINIMUM || level > FeatureLevel.supported()) {
             throw Status.INVALID_ARGUMENT
-                    .withDescription("metastore: unknown feature level " + level + "; this release supports 1 to "
-                            + FeatureLevel.supported())
+                    .withDescription("metastore: unsupported feature level " + level + "; this release's lowest is "
+                            + FeatureLevel.MINIMUM + ", and its highest " + FeatureLevel.supported())
                     .asRuntimeException();
-        }
-        if (level < state.members().dataLevel()) {
-            throw refusal("the data needs feature level " + state.members().dataLevel()
-                    + ", because it comes from a standby or has a revision bump");
-        }
-        long engines = state.members().levels().toRecord().getProfilesList().stream()
-                .filter(MemberProfile::hasCapacity)
-                .map(profile -> profile.getCapacity().getDataBytes() > 0)
-                .distinct()
-                .count();
-        if (level < FeatureLevel.STANDBY && engines > 1) {
-            throw refusal("feature level 1 needs the same --storage-engine on all members");
         }
     }
 

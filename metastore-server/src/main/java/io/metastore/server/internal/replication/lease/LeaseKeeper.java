@@ -23,7 +23,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
-import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,7 +58,6 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
 
     private final ExpiryQueue queue;
     private final Lessor leases;
-    private final LongPredicate revocable;
     private final Leader leader;
     private final Function<Command, CompletableFuture<Outcome>> submit;
     private final Executor replies;
@@ -92,14 +90,12 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
 
     /**
      * Creates a keeper without starting it.
-     * @param revocable whether all members can delete a lease's keys
      * @param submit proposes a command
      * @param replies completes renewals that waited for their expired lease to be revoked
      */
     public LeaseKeeper(
             ExpiryQueue queue,
             Lessor leases,
-            LongPredicate revocable,
             Leader leader,
             Function<Command, CompletableFuture<Outcome>> submit,
             Executor replies,
@@ -107,7 +103,6 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
             Settings settings) {
         this.queue = queue;
         this.leases = leases;
-        this.revocable = revocable;
         this.leader = leader;
         this.submit = submit;
         this.replies = replies;
@@ -354,10 +349,6 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                 break;
             }
             long id = next.get(0);
-            if (!revocable.test(id)) {
-                LOG.warn("expiry of a large lease waits until all members are upgraded id={}", Long.toHexString(id));
-                continue; // the queue returns it again
-            }
             expired.addAll(next);
             keys += leases.sizeOf(id, MAX_BATCH_KEYS).keys();
         }

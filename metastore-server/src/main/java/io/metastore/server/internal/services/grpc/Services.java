@@ -258,7 +258,6 @@ public final class Services {
                 parts.gate(),
                 parts.headers(),
                 parts.space(),
-                parts.limits(),
                 new ValueCopies(state, parts.limits()::maxDataBytes, config.maxRequestBytes()),
                 parts.access(),
                 config.maxTxnOps(),

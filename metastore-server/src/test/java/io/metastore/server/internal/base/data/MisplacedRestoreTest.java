@@ -36,10 +36,10 @@ class MisplacedRestoreTest {
 
     @Test
     void unusedRestoreInTheParentPreventsOnlyAnEmptyStart() throws Exception {
-        restored(volume, FeatureLevel.INITIAL);
+        restored(volume, Identity.NEVER_STARTED);
         assertRefused(false, volume);
 
-        restored(volume.resolve("data"), FeatureLevel.INITIAL);
+        restored(volume.resolve("data"), Identity.NEVER_STARTED);
         assertStarts(true);
     }
 
@@ -52,14 +52,14 @@ class MisplacedRestoreTest {
 
     @Test
     void restoreBesideTheDirectoryPreventsOnlyAnAutomaticStart() throws Exception {
-        restored(volume.resolve("default.etcd"), FeatureLevel.INITIAL);
+        restored(volume.resolve("default.etcd"), Identity.NEVER_STARTED);
         assertStarts(false);
         assertRefused(true, volume.resolve("default.etcd"));
     }
 
     @Test
     void restoreBelowTheDirectoryPreventsAnAutomaticStart() throws Exception {
-        restored(volume.resolve("data/default.etcd"), FeatureLevel.INITIAL);
+        restored(volume.resolve("data/default.etcd"), Identity.NEVER_STARTED);
         assertRefused(true, volume.resolve("data/default.etcd"));
     }
 }

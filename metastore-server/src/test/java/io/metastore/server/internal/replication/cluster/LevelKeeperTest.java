@@ -1,40 +1,38 @@
 package io.metastore.server.internal.replication.cluster;
 
-import static io.metastore.server.internal.replication.cluster.LevelSimulation.CURRENT;
+import static io.metastore.server.internal.replication.cluster.LevelSimulation.NEW;
+import static io.metastore.server.internal.replication.cluster.LevelSimulation.OLD;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.History;
+import io.metastore.api.log.LevelHold;
 import io.metastore.api.log.LevelRecord;
+import io.metastore.api.log.MemberProfile;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.replication.cluster.LevelSimulation.Node;
 import io.metastore.storage.state.Command;
-import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class LevelKeeperTest {
     @Test
-    void newClusterNeverPollsAndAnUnreachableMemberChangesNothing() throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(CURRENT, CURRENT, CURRENT)) {
+    void unreachableMemberKeepsItsLevelAndItsLimits() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(NEW, NEW, NEW)) {
             cluster.node(2).capacity =
                     Capacity.newBuilder().setHeapBytes(7000).setDataBytes(3000).build();
-            cluster.node(2).start(CURRENT);
+            cluster.node(2).start(NEW);
             cluster.node(2).running = false;
-            cluster.node(1).start(CURRENT);
+            cluster.node(1).start(NEW);
             cluster.settle();
 
             for (Node node : cluster.nodes) {
-                assertThat(node.polls).isZero();
-                assertThat(node.levels().level()).isEqualTo(CURRENT);
-                assertThat(node.limits().isUpgrading()).isFalse();
+
+                assertThat(node.levels().level()).isEqualTo(NEW);
+
                 assertThat(node.limits().maxLeases()).isEqualTo(2);
                 assertThat(node.limits().maxDataBytes()).hasValue(3000);
             }
@@ -44,49 +42,81 @@ class LevelKeeperTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void memberThatIsBeingRolledBackKeepsTheLevelDown(int older) throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(older, older, older)) {
-            cluster.node(0).start(CURRENT);
-            cluster.node(1).start(CURRENT);
+    @Test
+    void levelRisesOnlyOnceAllMembersAreUpgraded() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(OLD, OLD, OLD)) {
+            cluster.node(0).start(NEW);
+            cluster.node(1).start(NEW);
             cluster.settle();
-            cluster.node(0).running = false;
-            cluster.node(2).start(CURRENT);
-            cluster.settle();
+            assertThat(cluster.nodes)
+                    .allMatch(node -> node.mark() == OLD && node.levels().level() == OLD);
 
-            assertThat(cluster.node(1).levels().level()).isLessThanOrEqualTo(older);
-            assertThat(cluster.node(0).start(older)).isTrue();
+            cluster.node(2).start(NEW);
             cluster.settle();
-            assertThat(cluster.node(2).levels().level()).isEqualTo(older);
-            assertThat(cluster.node(2).limits().isUpgrading()).isEqualTo(older == 1);
-            assertThat(cluster.node(2).start(older)).isTrue();
+            assertThat(cluster.nodes)
+                    .allMatch(node -> node.mark() == NEW && node.levels().level() == NEW);
         }
     }
 
     @Test
-    void historyGetsOneIdentityAtLevel4ThatOutlastsAPartialRollback() throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(CURRENT, CURRENT, 2)) {
+    void fullStopReachesTheMinimumDespiteAStoredHoldAndALateMember() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(3, 3, 3)) {
+            LevelRecord.Builder stored = LevelRecord.newBuilder()
+                    .setHold(LevelHold.newBuilder().setLevel(2).setVersion(1));
+            for (Node node : cluster.nodes) {
+                stored.addProfiles(MemberProfile.newBuilder()
+                        .setMemberId(node.id)
+                        .setSupportedLevel(3)
+                        .setAcceptedLevel(3)
+                        .setDirectoryLevel(3));
+            }
+            cluster.append(new Command.MergeLevels(stored.build()));
+
+            cluster.node(0).start(OLD);
+            assertThat(cluster.node(0).mark()).as("before it serves").isEqualTo(3);
+            cluster.node(1).start(OLD);
+            cluster.settle();
+            assertThat(cluster.node(0).mark()).isEqualTo(OLD);
+            assertThat(cluster.node(0).levels().isHeld()).isFalse();
+            assertThat(cluster.node(0).levels().level()).isEqualTo(3);
+
+            cluster.node(2).start(OLD);
+            cluster.settle();
+            assertThat(cluster.nodes)
+                    .allMatch(node -> node.mark() == OLD && node.levels().level() == OLD);
+        }
+    }
+
+    /** c54203ad applies the same log, and must adopt the same identity. */
+    @Test
+    void historyAdoptsItsFirstIdentityAfterAllProfilesHaveLevel4() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(OLD, OLD, 2)) {
             cluster.settle();
             cluster.append(identity(1, 1));
             assertThat(cluster.node(0).levels().history()).isEmpty();
 
-            cluster.node(2).start(CURRENT);
+            cluster.node(2).start(OLD);
             cluster.settle();
             cluster.append(identity(2, 1));
             cluster.append(identity(3, 1));
-            cluster.node(0).hold(2);
-            cluster.settle();
-            assertThat(cluster.node(2).start(2)).isTrue();
-            cluster.settle();
-            cluster.node(2).start(CURRENT);
-            cluster.settle();
             assertThat(cluster.nodes)
                     .allMatch(node -> node.levels().history().orElseThrow().getId() == 2);
 
             cluster.append(identity(4, 2));
             assertThat(cluster.nodes)
                     .allMatch(node -> node.levels().history().orElseThrow().getId() == 4);
+        }
+    }
+
+    @Test
+    void learnerDoesNotLimitLeases() throws Exception {
+        try (LevelSimulation cluster = new LevelSimulation(OLD)) {
+            Node learner = cluster.add("learner", true);
+            learner.capacity = Capacity.newBuilder().setHeapBytes(7000).build();
+            learner.start(OLD);
+
+            assertThat(cluster.node(0).levels().profile(learner.id)).isPresent();
+            assertThat(cluster.node(0).limits().maxLeases()).isGreaterThan(30_000);
         }
     }
 
@@ -98,95 +128,52 @@ class LevelKeeperTest {
 
     @Test
     void rollbackWaitsForEveryMemberAndItsHoldEndsByItself() throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(CURRENT, CURRENT, CURRENT)) {
-            assertThat(cluster.node(2).start(2)).isFalse();
-            cluster.node(0).hold(2);
+        try (LevelSimulation cluster = new LevelSimulation(NEW, NEW, NEW)) {
+            assertThat(cluster.node(2).start(OLD)).isFalse();
+            cluster.node(0).hold(OLD);
             cluster.settle();
-            assertThat(Rollback.pending(cluster.node(0).levels(), 2)).containsExactly("m3");
-            assertThat(cluster.nodes).allMatch(node -> node.mark() == CURRENT);
+            assertThat(Rollback.pending(cluster.node(0).levels(), OLD)).containsExactly("m3");
+            assertThat(cluster.nodes).allMatch(node -> node.mark() == NEW);
 
-            cluster.node(2).start(CURRENT);
+            cluster.node(2).start(NEW);
             cluster.settle();
-            assertThat(Rollback.pending(cluster.node(0).levels(), 2)).isEmpty();
+            assertThat(Rollback.pending(cluster.node(0).levels(), OLD)).isEmpty();
 
-            restartAll(cluster, 2);
-            restartAll(cluster, CURRENT);
-            assertThat(cluster.nodes).allMatch(node -> node.levels().level() == CURRENT);
+            restartAll(cluster, OLD);
+            restartAll(cluster, NEW);
+            assertThat(cluster.nodes).allMatch(node -> node.levels().level() == NEW);
         }
     }
 
     @Test
     void holdDuringAnUpgradeKeepsTheRollbackOpen() throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(2, 2, 2)) {
-            cluster.node(0).start(CURRENT);
-            cluster.node(0).hold(2);
-            restartAll(cluster, CURRENT);
+        try (LevelSimulation cluster = new LevelSimulation(OLD, OLD, OLD)) {
+            cluster.node(0).start(NEW);
+            cluster.node(0).hold(OLD);
+            restartAll(cluster, NEW);
 
             assertThat(cluster.nodes)
-                    .allMatch(node -> node.mark() == 2 && node.levels().level() == 2);
+                    .allMatch(node -> node.mark() == OLD && node.levels().level() == OLD);
         }
     }
 
     @Test
     void initialMemberThatNeverRanDoesNotDelayAnUpgrade() throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(2)) {
+        try (LevelSimulation cluster = new LevelSimulation(OLD)) {
             cluster.add("late", false);
-            cluster.node(0).start(CURRENT);
+            cluster.node(0).start(NEW);
             cluster.settle();
 
-            assertThat(cluster.node(0).levels().level()).isEqualTo(CURRENT);
-        }
-    }
-
-    @Test
-    void learnerLimitsLeasesOnlyUntilItIsUpgraded() throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(2)) {
-            Node learner = cluster.add("learner", true);
-            learner.capacity = Capacity.newBuilder().setHeapBytes(7000).build();
-            learner.start(2);
-            cluster.node(0).start(CURRENT);
-            cluster.settle();
-            assertThat(cluster.node(0).limits().maxLeases()).isEqualTo(2);
-
-            restartAll(cluster, CURRENT);
-            learner.running = false;
-            assertThat(cluster.node(0).limits().maxLeases()).isGreaterThan(30_000);
-        }
-    }
-
-    @Test
-    void enginesDoNotMixAtTheInitialLevel() throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(1)) {
-            Node joiner = cluster.add("", false);
-            joiner.capacity = Capacity.newBuilder().setDataBytes(1 << 20).build();
-            assertThatThrownBy(() -> joiner.start(CURRENT)).hasMessageContaining("memory engine cannot join");
-
-            cluster.node(0).start(2);
-            assertThat(joiner.start(CURRENT)).isTrue();
-        }
-    }
-
-    @Test
-    void holdSurvivesASnapshotFromAnOlderLeader(@TempDir Path directory) throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(2, 2)) {
-            cluster.node(0).start(CURRENT);
-            cluster.node(0).hold(2);
-            cluster.settle();
-
-            cluster.node(1).state.saveTo(directory.resolve("snapshot"));
-            cluster.node(0).state.loadFrom(directory.resolve("snapshot"));
-            cluster.settle();
-
-            assertThat(cluster.node(0).levels().isHeld()).isTrue();
+            assertThat(cluster.node(0).levels().level()).isEqualTo(NEW);
         }
     }
 
     @Test
     void newDirectoryBesideOlderMembersCanBeRolledBack() throws Exception {
-        try (LevelSimulation cluster = new LevelSimulation(2, 2, CURRENT)) {
+        try (LevelSimulation cluster = new LevelSimulation(OLD, OLD, NEW)) {
             cluster.settle();
 
-            assertThat(cluster.node(2).start(2)).isTrue();
+            assertThat(cluster.node(2).start(OLD)).isTrue();
         }
     }
 
@@ -194,14 +181,14 @@ class LevelKeeperTest {
     void noDirectoryAdmitsABinaryBelowTheLevelAndAllMembersConverge() {
         long first = Long.getLong("seed", 1);
         for (long seed = first; seed < first + Integer.getInteger("level.seeds", 100); seed++) {
-            try (LevelSimulation cluster = new LevelSimulation(2, 2, 2)) {
+            try (LevelSimulation cluster = new LevelSimulation(OLD, OLD, OLD)) {
                 runRandomSteps(cluster, new Random(seed));
                 cluster.fails = () -> false;
-                restartAll(cluster, CURRENT);
+                restartAll(cluster, NEW);
                 cluster.node(0).hold(0);
                 cluster.settle();
                 for (Node node : cluster.nodes) {
-                    assertThat(node.levels().level()).isEqualTo(CURRENT);
+                    assertThat(node.levels().level()).isEqualTo(NEW);
                     assertThat(node.levels().toRecord())
                             .isEqualTo(cluster.node(0).levels().toRecord());
                 }
@@ -218,12 +205,12 @@ class LevelKeeperTest {
             try {
                 switch (random.nextInt(24)) {
                     case 0 -> node.running = false;
-                    case 1 -> node.start(1 + random.nextInt(2));
-                    case 2, 3, 4, 5 -> node.start(CURRENT);
+                    case 1 -> node.start(OLD);
+                    case 2, 3, 4, 5 -> node.start(NEW);
                     case 6 -> cluster.commitDelayed();
                     case 7, 8 -> {
-                        if (node.isCurrent()) {
-                            node.hold(random.nextBoolean() ? 0 : 2);
+                        if (node.running) {
+                            node.hold(random.nextBoolean() ? 0 : OLD);
                         }
                     }
                     default -> node.tick();
@@ -234,7 +221,7 @@ class LevelKeeperTest {
             int lowestMark = cluster.nodes.stream().mapToInt(Node::mark).min().orElseThrow();
             assertThat(cluster.nodes)
                     .as("step %d", step)
-                    .noneMatch(each -> each.isCurrent() && each.levels().level() > lowestMark);
+                    .noneMatch(each -> each.running && each.levels().level() > lowestMark);
         }
     }
 

@@ -14,16 +14,16 @@ import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 
 /** Members of several releases with real state machines and {@link LevelKeeper}s, on a simulated log. */
 final class LevelSimulation implements AutoCloseable {
-    static final int CURRENT = FeatureLevel.supported();
+    static final int OLD = FeatureLevel.MINIMUM;
+
+    /** The level of an imagined later release. */
+    static final int NEW = OLD + 1;
 
     final List<Node> nodes = new ArrayList<>();
 
@@ -33,16 +33,18 @@ final class LevelSimulation implements AutoCloseable {
     private final List<Command> log = new ArrayList<>();
     private final List<Command> delayed = new ArrayList<>();
 
-    /** Starts one member per supported level. */
+    /** Starts one member per supported level. A member below the minimum stays stopped, as before a full-stop upgrade. */
     LevelSimulation(int... releases) throws Exception {
         for (int release : releases) {
-            nodes.add(new Node(nodes.size() + 1, Math.max(2, release)));
+            nodes.add(new Node(nodes.size() + 1, release));
         }
         append(new Command.FoundCluster(nodes.stream()
                 .map(node -> new Member(node.id, "m" + node.id, List.of(), List.of("http://m:2379"), false))
                 .toList()));
         for (int i = 0; i < releases.length; i++) {
-            assertThat(node(i).start(releases[i])).isTrue();
+            if (releases[i] >= OLD) {
+                assertThat(node(i).start(releases[i])).isTrue();
+            }
         }
     }
 
@@ -52,7 +54,7 @@ final class LevelSimulation implements AutoCloseable {
 
     /** Adds a member that has never run. Only an initial member has a name by then. */
     Node add(String name, boolean learner) {
-        Node node = new Node(nodes.size() + 1, 2);
+        Node node = new Node(nodes.size() + 1, OLD);
         nodes.add(node);
         append(new Command.AddMember(new Member(node.id, name, List.of(), List.of(), learner), 1));
         return node;
@@ -93,8 +95,7 @@ final class LevelSimulation implements AutoCloseable {
         final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.forHeap(16 << 20));
         Capacity capacity = Capacity.newBuilder().setHeapBytes(100 << 20).build();
         boolean running;
-        int polls;
-        private int release;
+
         private int mark;
         private boolean purged;
         private LevelKeeper keeper;
@@ -105,23 +106,17 @@ final class LevelSimulation implements AutoCloseable {
         }
 
         /** Restarts the member. Returns false if the release refuses the directory. */
-        boolean start(int supportedLevel) throws StartException, ExecutionException, InterruptedException {
+        boolean start(int supportedLevel) throws StartException {
             running = false;
             commitDelayed(); // a restart takes longer than any proposal
-            running = Math.max(2, supportedLevel) >= mark;
+            running = supportedLevel >= mark;
             if (running) {
-                release = supportedLevel;
+
                 catchUp();
-            }
-            if (isCurrent()) {
-                keeper = new LevelKeeper(state, id, capacity, this);
+                keeper = new LevelKeeper(state, id, supportedLevel, capacity, this);
                 keeper.startupCommands().forEach(LevelSimulation.this::append);
             }
             return running;
-        }
-
-        boolean isCurrent() {
-            return running && release == CURRENT;
         }
 
         Levels levels() {
@@ -138,18 +133,14 @@ final class LevelSimulation implements AutoCloseable {
         }
 
         void tick() throws ExecutionException, InterruptedException, StartException {
-            if (isCurrent() && !keeper.isSettled()) {
+            if (running && !keeper.isSettled()) {
                 keeper.advance();
             }
         }
 
         private void catchUp() {
             for (int index = (int) state.appliedIndex() + 1; index <= log.size(); index++) {
-                Command command = log.get(index - 1);
-                state.apply(
-                        release < CURRENT && command instanceof Command.MergeLevels ? new Command.NoOp() : command,
-                        index,
-                        1);
+                state.apply(log.get(index - 1), index, 1);
                 state.commit(index, 1);
             }
         }
@@ -164,10 +155,10 @@ final class LevelSimulation implements AutoCloseable {
             if (fails.getAsBoolean()) {
                 throw new StartException("the disk is full");
             }
-            assertThat(Math.max(2, level) >= mark || purged)
+            assertThat(level >= mark || purged)
                     .as("the log is purged before the mark falls")
                     .isTrue();
-            mark = Math.max(2, level);
+            mark = level;
             purged = false;
         }
 
@@ -183,20 +174,6 @@ final class LevelSimulation implements AutoCloseable {
                 throw new ExecutionException(EtcdError.TIMEOUT.exception());
             }
             append(command);
-        }
-
-        @Override
-        public CompletableFuture<Optional<PeerStatus.Report>> poll(long peer) {
-            polls++;
-            return CompletableFuture.completedFuture(Optional.of(node((int) peer - 1))
-                    .filter(node -> node.running)
-                    .map(Node::report));
-        }
-
-        /** Releases of level 1 send two fields, and those of level 2 four. */
-        private PeerStatus.Report report() {
-            byte[] body = new PeerStatus.Report(0, 0, capacity, levels().toRecord(), Candidacy.UNREPORTED).encode();
-            return PeerStatus.Report.decode(release == CURRENT ? body : Arrays.copyOf(body, 2 * release * Long.BYTES));
         }
     }
 }

@@ -21,6 +21,7 @@ import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember
 import io.metastore.server.process.Eventually;
 import io.metastore.storage.cluster.FeatureLevel;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -135,34 +136,29 @@ class MemberProfilesTest {
     }
 
     @Test
-    void holdSurvivesARestartAndForbidsAnEngineChangeUntilItIsCanceled() throws Exception {
+    void holdNeedsASupportedLevelAndSurvivesARestartUntilItIsCanceled() throws Exception {
         try (LocalCluster cluster = new LocalCluster(directory, 2, LARGE)) {
             LocalMember leader = cluster.awaitLeader();
             LocalMember follower = cluster.awaitFollower();
-            Path identity = directory.resolve(follower.name()).resolve("member/identity");
-            Map<Flag, String> inMemory = Map.of(Flag.STORAGE_ENGINE, "memory");
-            assertThatThrownBy(() -> downgrade(leader, DowngradeAction.ENABLE, "level-99"))
-                    .hasMessageContaining("unknown feature level");
-            downgrade(leader, DowngradeAction.VALIDATE, "level-1");
-            assertThat(leader.get("/metrics")).contains(levelMetric(FeatureLevel.supported()));
+            for (String target : List.of("level-3", "level-99")) {
+                assertThatThrownBy(() -> downgrade(leader, DowngradeAction.ENABLE, target))
+                        .hasMessageContaining("unsupported feature level");
+            }
+            downgrade(leader, DowngradeAction.VALIDATE, "level-4");
+            assertThat(leader.get("/metrics")).contains(holdMetric(0));
 
-            downgrade(leader, DowngradeAction.ENABLE, "level-1");
-            assertThat(identity).content().startsWith("format=2");
+            downgrade(leader, DowngradeAction.ENABLE, "level-4");
             cluster.stop(follower);
-            assertThatThrownBy(() -> cluster.join(follower.name(), inMemory))
-                    .hasStackTraceContaining("--storage-engine cannot change");
             LocalMember restarted = cluster.join(follower.name());
-            assertThat(restarted.get("/metrics")).contains(levelMetric(1));
+            assertThat(restarted.get("/metrics")).contains(holdMetric(4));
 
             downgrade(restarted, DowngradeAction.CANCEL, "");
-            Eventually.await(LocalCluster.BOUND, () -> "the level rises", () -> restarted
-                    .get("/metrics")
-                    .contains(levelMetric(FeatureLevel.supported())));
-            cluster.stop(restarted);
-            cluster.join(follower.name(), inMemory).put("in memory");
-            assertThatThrownBy(() -> downgrade(leader, DowngradeAction.ENABLE, "level-1"))
-                    .hasMessageContaining("same --storage-engine");
+            assertThat(restarted.get("/metrics")).contains(holdMetric(0));
         }
+    }
+
+    private static String holdMetric(int level) {
+        return "\nmetastore_cluster_feature_level_hold " + level + "\n";
     }
 
     private static String levelMetric(int level) {

@@ -9,7 +9,6 @@ import io.metastore.raft.PeerTransport;
 import io.metastore.server.internal.net.peer.PeerException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -42,7 +41,7 @@ class PeerStatusTest {
     }
 
     @Test
-    void candidacyFollowsTheLevelsAndIsOptional() {
+    void candidacyFollowsTheLevels() {
         LevelRecord levels = LevelRecord.newBuilder()
                 .addProfiles(MemberProfile.newBuilder().setMemberId(9))
                 .build();
@@ -50,12 +49,7 @@ class PeerStatusTest {
                 1, 2, Capacity.getDefaultInstance(), levels, new Candidacy(-3, Duration.ofSeconds(4), 2));
         byte[] body = report.encode();
 
-        PeerStatus.Report older = PeerStatus.Report.decode(Arrays.copyOf(body, body.length - 16));
-
         assertThat(PeerStatus.Report.decode(body)).isEqualTo(report);
-        assertThat(older.levels()).isEqualTo(levels);
-        assertThat(older.candidacy()).isNull();
-        assertThat(older.priority()).isZero();
     }
 
     private void request(Executor executor) {

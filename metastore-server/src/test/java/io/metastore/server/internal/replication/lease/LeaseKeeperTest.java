@@ -27,9 +27,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -59,14 +57,10 @@ class LeaseKeeperTest {
     }
 
     private LeaseKeeper keeper(boolean checkpoints) {
-        return keeper(checkpoints, id -> true);
-    }
 
-    private LeaseKeeper keeper(boolean checkpoints, LongPredicate revocable) {
         return new LeaseKeeper(
                 queue,
                 log.state.leases(),
-                revocable,
                 leader,
                 log::submit,
                 Runnable::run,
@@ -475,29 +469,6 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void largeLeaseExpiresInOneRevisionOnceAllMembersCanApplyIt() {
-        AtomicBoolean upgraded = new AtomicBoolean();
-        LeaseKeeper guarded = keeper(false, id -> id != 1 || upgraded.get());
-        guarded.round();
-        grant(1, 10);
-        grant(2, 10);
-        for (int i = 0; i < 5; i++) {
-            put(i + "k".repeat(1 << 20), 1);
-        }
-        long revision = log.state.store().currentRevision();
-        advance(Duration.ofSeconds(10));
-
-        guarded.round();
-        assertThat(log.expiryCommands()).containsExactly(new Command.RevokeExpired(List.of(2L), 2));
-
-        upgraded.set(true);
-        advance(Duration.ofSeconds(3));
-        guarded.round();
-        assertThat(log.state.store().liveKeys()).isZero();
-        assertThat(log.state.store().currentRevision()).isEqualTo(revision + 1);
-    }
-
-    @Test
     void batchThatNeverCompletesDoesNotBlockLaterOnes() {
         keeper.round();
         grant(1, 10);
@@ -624,7 +595,6 @@ class LeaseKeeperTest {
         try (LeaseKeeper running = new LeaseKeeper(
                 realQueue,
                 log.state.leases(),
-                id -> true,
                 leader,
                 command -> {
                     proposed.complete(command);

@@ -5,7 +5,6 @@ import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.internal.FormatRecord;
 import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
 import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
@@ -53,7 +52,6 @@ final class Staging {
         batch.put(Bucket.META, undoKey(chunks), undoRecord(chunk.rows()));
         chunks++;
         Meta.STAGED.put(batch, publishedRevision, chunks);
-        flagFormat(batch, FormatRecord.STAGED);
     }
 
     /** Adds the removal of all recovery data, if there is any, to the last write of a batch. */
@@ -66,9 +64,6 @@ final class Staging {
             batch.delete(Bucket.META, undoKey(chunks));
         }
         Meta.STAGED.delete(batch);
-        flagFormat(
-                batch,
-                FormatRecord.staysFlagged(key -> engine.get(Bucket.META, key) != null) ? FormatRecord.STAGED : 0);
     }
 
     /** Removes the chunks of an unfinished batch. Call it before anything is cached. It resumes after a crash. */
@@ -181,14 +176,6 @@ final class Staging {
         }
     }
 
-    private void flagFormat(EngineBatch batch, int flag) {
-        byte[] stored = engine.get(Bucket.META, FormatRecord.key());
-        if (stored != null) {
-            int version = ByteBuffer.wrap(stored).getInt() & ~FormatRecord.STAGED;
-            batch.put(Bucket.META, FormatRecord.key(), bytesOf(version | flag));
-        }
-    }
-
     private void write(EngineBatch batch) {
         engine.write(batch);
         batch.clear();
@@ -198,10 +185,6 @@ final class Staging {
         byte[] field = new byte[length];
         record.get(field);
         return field;
-    }
-
-    private static byte[] bytesOf(int number) {
-        return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
     }
 
     private static byte[] undoKey(long chunk) {

@@ -11,7 +11,6 @@ import io.metastore.server.internal.features.backup.store.Activity;
 import io.metastore.server.internal.features.backup.store.BackupStorage;
 import io.metastore.server.internal.replication.EntryListener;
 import io.metastore.server.internal.replication.LogReader;
-import io.metastore.storage.state.ClusterLevel;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,8 +78,7 @@ public final class ContinuousBackup implements AutoCloseable {
         this.directory = directory;
         buffer = new EntryBuffer(state, clock, bufferBytes);
         sync = new SyncMonitor(clock);
-        increments = new IncrementLoop(
-                directory, buffer, sync, config.interval(), clusterId, clock, awaitsSeed, () -> ClusterLevel.of(state));
+        increments = new IncrementLoop(directory, buffer, sync, config.interval(), clusterId, clock, awaitsSeed);
         snapshots = new SnapshotLoop(config, directory, state, increments, clock);
         incrementThread = threads.newThread(increments.activity().track(increments));
         snapshotThread = threads.newThread(snapshots.activity().track(snapshots));

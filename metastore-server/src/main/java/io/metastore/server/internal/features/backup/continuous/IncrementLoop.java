@@ -2,7 +2,6 @@ package io.metastore.server.internal.features.backup.continuous;
 
 import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.internal.features.backup.store.Activity;
-import io.metastore.storage.cluster.FeatureLevel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -12,7 +11,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +31,7 @@ final class IncrementLoop implements Runnable {
     private final InstantSource clock;
     private final long firstIndex;
     private final BooleanSupplier awaitsSeed;
-    private final IntSupplier clusterLevel;
+
     private final boolean startedUnseeded;
     private final AppliedLog log = new AppliedLog();
     private final Activity activity = new Activity();
@@ -54,9 +52,7 @@ final class IncrementLoop implements Runnable {
             Duration interval,
             long clusterId,
             InstantSource clock,
-            BooleanSupplier awaitsSeed,
-            IntSupplier clusterLevel) {
-        this.clusterLevel = clusterLevel;
+            BooleanSupplier awaitsSeed) {
         this.awaitsSeed = awaitsSeed;
         this.startedUnseeded = awaitsSeed.getAsBoolean();
         this.directory = directory;
@@ -182,9 +178,7 @@ final class IncrementLoop implements Runnable {
     }
 
     private boolean canReach(OpenChain open, Position end, Position next) {
-        // Several recovered revisions need increment format 2.
-        boolean readable = end.revision() == next.revision() || clusterLevel.getAsInt() >= FeatureLevel.PROFILES;
-        return end.index() == next.index() || (readable && open.seeds() == buffer.seeds() && log.covers(end, next));
+        return end.index() == next.index() || (open.seeds() == buffer.seeds() && log.covers(end, next));
     }
 
     /**

@@ -13,7 +13,6 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.internal.base.data.SpaceAlarm;
-import io.metastore.server.internal.base.memory.ClusterLimits;
 import io.metastore.server.internal.base.memory.ValueCopies;
 import io.metastore.server.internal.replication.ClientWrites;
 import io.metastore.server.internal.replication.OutcomeListener;
@@ -44,14 +43,7 @@ import org.jspecify.annotations.Nullable;
  * (etcd: v3_server.go, v3rpc/key.go).
  */
 public final class KvService {
-    /**
-     * A request that needs more than this fraction of an old member's memory gets its own Raft
-     * entry. Other entries batch up to 64 commands.
-     */
-    private static final double SMALL_DELETION = 1.0 / 64;
-
     private final MvccStore store;
-    private final ClusterLimits limits;
     private final ValueCopies copies;
     private final AlarmStore alarms;
     private final Proposer proposer;
@@ -73,7 +65,6 @@ public final class KvService {
             ReadGate gate,
             ResponseHeaders headers,
             SpaceAlarm space,
-            ClusterLimits limits,
             ValueCopies copies,
             Access access,
             int maxTxnOps,
@@ -83,7 +74,6 @@ public final class KvService {
             @Nullable RequestSampler traffic) {
         this.traffic = traffic;
         this.store = state.store();
-        this.limits = limits;
         this.copies = copies;
         this.proposer = proposer;
         this.writes = writes;
@@ -143,26 +133,21 @@ public final class KvService {
         reads.range(request, answer);
     }
 
-    /**
-     * @param deletion see {@link ClusterLimits#deletionShare}; 0 except during an upgrade
-     */
-    private void submit(Command command, double deletion, Answer answer) {
-        if (deletion > 1) {
-            throw EtcdError.REQUEST_TOO_LARGE.exception();
-        }
+    private void submit(Command command, Answer answer) {
+
         AuthState auth = access.state();
         if (auth.enabled()) {
-            submitWithAuth(auth, command, deletion, answer);
+            submitWithAuth(auth, command, answer);
         } else {
-            propose(command, deletion, answer, null);
+            propose(command, answer, null);
         }
     }
 
     /** @param again see {@link Replying#again} */
-    private void propose(Command command, double deletion, Answer answer, @Nullable Runnable again) {
+    private void propose(Command command, Answer answer, @Nullable Runnable again) {
         Replying replying = new Replying(answer, copies.charge(command), again);
         if (replying.copiedBytes == 0) {
-            proposeNow(command, deletion, replying);
+            proposeNow(command, replying);
             return;
         }
         if (proposer.isTooLarge(command)) {
@@ -170,22 +155,18 @@ public final class KvService {
         }
         copies.reserve(command).whenComplete((reserved, failure) -> {
             if (failure == null) {
-                proposeNow(command, deletion, replying);
+                proposeNow(command, replying);
             } else {
                 answer.fail(failure);
             }
         });
     }
 
-    private void proposeNow(Command command, double deletion, Replying replying) {
+    private void proposeNow(Command command, Replying replying) {
         replying.answer.timer().scheduled();
         writes.schedule(replying.answer.call(), replying.answer.deadline(), command, replying, listener -> {
             replying.answer.timer().proposed(System.nanoTime());
-            if (deletion > SMALL_DELETION) {
-                proposer.submitAlone(command, listener);
-            } else {
-                proposer.submit(command, listener);
-            }
+            proposer.submit(command, listener);
         });
     }
 
@@ -197,17 +178,17 @@ public final class KvService {
      * <p>Members reject a command if any user or role has changed since its caller was identified. It then had no effect, so it
      * starts over with the new state. A stale JWT fails the check here.
      */
-    private void submitWithAuth(AuthState auth, Command command, double deletion, Answer answer) {
+    private void submitWithAuth(AuthState auth, Command command, Answer answer) {
         Command.Asked asked = new Command.Asked(answer.caller(access, auth), command);
         Runnable again = () -> {
             AuthState now = access.state();
             if (now.revision() == auth.revision() || !now.enabled()) {
                 throw EtcdError.AUTH_OLD_REVISION.exception();
             }
-            submitWithAuth(now, command, deletion, answer);
+            submitWithAuth(now, command, answer);
         };
         if (refusal(auth, asked) == null || proposer.isTooLarge(asked)) {
-            propose(asked, deletion, answer, again);
+            propose(asked, answer, again);
             return;
         }
         gate.linearizable(
@@ -218,7 +199,7 @@ public final class KvService {
                         EtcdError refusal = withCaller instanceof Command.Asked known ? refusal(now, known) : null;
                         if (refusal == null || alarms.anyActive()) {
                             // Alarm errors take precedence over permission errors.
-                            propose(withCaller, deletion, answer, again);
+                            propose(withCaller, answer, again);
                         } else {
                             answer.fail(refusal.exception());
                         }
@@ -260,7 +241,7 @@ public final class KvService {
             return;
         }
         TxnChecks.check(request);
-        submit(command, 0, answer);
+        submit(command, answer);
     }
 
     /**
@@ -287,7 +268,7 @@ public final class KvService {
             traffic.deleteRange(request, callerOf(answer));
         }
         TxnChecks.check(request);
-        submit(new Command.DeleteRange(request), limits.deletionShare(request), answer);
+        submit(new Command.DeleteRange(request), answer);
     }
 
     private void txn(TxnRequest request, Answer answer) {
@@ -313,7 +294,7 @@ public final class KvService {
         }
         TxnChecks.check(request, maxTxnOps);
         if (!TxnKind.isReadOnly(request)) {
-            submit(command, limits.deletionShare(request), answer);
+            submit(command, answer);
             return;
         }
         reads.txn(request, answer);

@@ -161,22 +161,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     private CompletableFuture<LeaseRevokeResponse> revoke(
             Requester requester, LeaseRevokeRequest request, Credentials caller) {
-        return requireNotTooLarge(request.getID())
-                .thenCompose(fits -> submit(requester, caller, new Command.LeaseRevoke(request)))
+        return submit(requester, caller, new Command.LeaseRevoke(request))
                 .thenApply(outcome -> LeaseRevokeResponse.newBuilder()
                         .setHeader(parts.headers.at(outcome.orThrow().revision()))
                         .build());
-    }
-
-    private CompletableFuture<Void> requireNotTooLarge(long id) {
-        if (!parts.limits.isUpgrading()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        return readOn(parts.readers, () -> parts.limits.canRevoke(id)).thenAccept(fits -> {
-            if (!fits) {
-                throw EtcdError.REQUEST_TOO_LARGE.exception();
-            }
-        });
     }
 
     private CompletableFuture<Outcome> submit(Requester requester, Credentials caller, Command command) {

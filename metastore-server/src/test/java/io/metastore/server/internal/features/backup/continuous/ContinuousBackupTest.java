@@ -23,7 +23,6 @@ import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.server.process.Eventually;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.bolt.BoltFile;
-import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.lease.Lease;
@@ -322,21 +321,6 @@ class ContinuousBackupTest {
 
         assertThat(restored(4)).contains("2 keys");
         assertThat(store.directory.chains()).hasSize(2);
-    }
-
-    @Test
-    void clusterThatMayRollBackGetsANewChainInsteadOfANewFormat() throws IOException {
-        store.apply(new Command.MergeLevels(
-                store.state.members().levels().withHold(FeatureLevel.STANDBY, 1).toRecord()));
-        store.putEach("a");
-        store.stopBackup();
-        store.apply(put("b", 0));
-        store.apply(put("c", 0));
-        store.startBackup();
-        store.putEach("d");
-
-        assertThat(store.directory.chains()).hasSize(2);
-        assertThat(restored(5)).contains("4 keys");
     }
 
     @Test

@@ -93,7 +93,6 @@ class LeaseServiceTest {
     private final LeaseKeeper keeper = new LeaseKeeper(
             queue,
             state.leases(),
-            id -> true,
             new SoleLeader(),
             this::submit,
             Runnable::run,
@@ -302,7 +301,7 @@ class LeaseServiceTest {
                 new Member(22, "self", List.of(), List.of(), false))));
         MemberProfile peer = MemberProfile.newBuilder()
                 .setMemberId(7)
-                .setAcceptedLevel(heapBytes == 0 ? FeatureLevel.INITIAL : FeatureLevel.STANDBY)
+                .setAcceptedLevel(FeatureLevel.MINIMUM)
                 .setCapacity(Capacity.newBuilder().setHeapBytes(heapBytes))
                 .build();
         submit(new Command.MergeLevels(state.members().levels().with(peer, 1).toRecord()));
@@ -331,22 +330,6 @@ class LeaseServiceTest {
                         .setKeys(true)
                         .build()))
                 .hasMessageContaining("RESOURCE_EXHAUSTED");
-    }
-
-    @Test
-    void largeRevokeIsRefusedOnlyWhileAPeerRunsTheOldRelease() {
-        peerReports(0);
-        grant(5, 60);
-        for (int i = 0; i < 2000; i++) {
-            put("k" + i, 5);
-        }
-        LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(5).build();
-
-        assertRefused(EtcdError.REQUEST_TOO_LARGE, () -> client.leaseRevoke(revoke));
-
-        peerReports(1 << 20);
-        client.leaseRevoke(revoke);
-        assertThat(state.leases().size()).isZero();
     }
 
     @Test

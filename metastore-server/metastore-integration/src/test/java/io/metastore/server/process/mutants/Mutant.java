@@ -63,7 +63,7 @@ public enum Mutant {
             AnswerMutations.Certain.class),
     HEADER_READ_LATE(
             "a write returns the store's current revision instead of its own",
-            method("io.metastore.server.internal.services.grpc.kv.KvService", "reply", 1),
+            method("io.metastore.server.internal.services.grpc.kv.KvService", "respond", 2),
             AnswerMutations.HeaderLate.class),
     PREVIOUS_IS_NEW(
             "a put returns the new value as prev_kv",

@@ -59,6 +59,7 @@ import io.metastore.server.internal.services.grpc.kv.RangeStreamCalls;
 import io.metastore.server.internal.services.grpc.kv.ReadCalls;
 import io.metastore.server.internal.services.grpc.kv.RequestSampler;
 import io.metastore.server.internal.services.grpc.kv.UnaryCalls;
+import io.metastore.server.internal.services.grpc.kv.WriteAdmission;
 import io.metastore.server.internal.services.grpc.lease.LeaseService;
 import io.metastore.server.internal.services.grpc.lease.RenewalWindows;
 import io.metastore.server.internal.services.grpc.wire.RequestMemory;
@@ -251,19 +252,23 @@ public final class Services {
                 observers.audit());
         ReadCalls reads = new ReadCalls(
                 state.store(), keys, parts.pools().keys(), parts.headers(), parts.access(), observers.requests());
-        return new KvService(
-                state,
-                parts.replica().proposer(),
-                writes,
-                parts.gate(),
-                parts.headers(),
+        WriteAdmission admission = new WriteAdmission(
                 parts.space(),
+                parts.access(),
+                state.alarms(),
+                parts.gate(),
                 new ValueCopies(state, parts.limits()::maxDataBytes, config.maxRequestBytes()),
+                writes,
+                parts.replica().proposer());
+        return new KvService(
+                state.store(),
+                parts.headers(),
                 parts.access(),
                 config.maxTxnOps(),
                 calls,
                 reads,
                 streams,
+                admission,
                 observers.traffic());
     }
 

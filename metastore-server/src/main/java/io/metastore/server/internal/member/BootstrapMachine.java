@@ -37,8 +37,7 @@ import org.jspecify.annotations.Nullable;
  *          RUNNING  otherwise
  * WAITING  RUNNING  founds: it has listened for callers, no member of its cluster has data, and each other initial
  *                   member has confirmed that for the same token and member list
- *          RUNNING  joins without a leader: its cluster lists its unused identity, or members that report no
- *                   leader have reserved one
+ *          RUNNING  joins without a leader: its cluster lists its unused identity
  *          JOINING  exactly one leader of its cluster responds
  * JOINING  RUNNING  that leader returns an ID
  *          WAITING  otherwise
@@ -215,9 +214,7 @@ class BootstrapMachine implements PollLoop.Rules {
     boolean confirms(Member member, MemberReport response) {
         long clusterId =
                 response.waitsForCluster() ? BootstrapFlags.clusterIdOf(response.initial()) : response.clusterId();
-        return response.noData()
-                && clusterId == flags.clusterId()
-                && (response.isAnonymous() || response.id() == member.id());
+        return response.noData() && clusterId == flags.clusterId() && response.id() == member.id();
     }
 
     /**
@@ -259,9 +256,11 @@ class BootstrapMachine implements PollLoop.Rules {
                 .filter(peer -> peer.getValue().isLeader())
                 .toList();
         if (leaders.isEmpty()) {
-            return reservedByMajority(own)
-                    .map(this::run)
-                    .orElseGet(() -> keepWaiting(known, noLeader(withData, own.values())));
+            return keepWaiting(
+                    known,
+                    "the members " + withData + " have data, but no leader that accepts new members. Start the other"
+                            + " members. If a majority has lost its data, restore a backup, or start one member with"
+                            + " --force-new-cluster");
         }
         MemberReport leader = leaders.get(0).getValue();
         if (!leaders.stream().allMatch(other -> isSameServer(leader, other.getValue()))) {
@@ -294,35 +293,6 @@ class BootstrapMachine implements PollLoop.Rules {
                                 && peer.members().stream()
                                         .anyMatch(member ->
                                                 member.id() == stored.memberId() && !Bootstrap.hasRun(member)));
-    }
-
-    /** For members that report no leader. One member's list can be stale, so a majority of the voters must agree. */
-    Optional<BootstrapStep> reservedByMajority(Map<URI, MemberReport> own) {
-        MemberReport first = own.values().stream()
-                .filter(BootstrapMachine::hidesItsRole)
-                .findFirst()
-                .orElse(MemberReport.builder().build());
-        List<Member> listed = first.members();
-        List<Member> voters =
-                listed.stream().filter(m -> !m.learner() && m.hasStarted()).toList();
-        long responding = voters.stream()
-                .filter(voter -> PeerUrls.of(voter).stream().anyMatch(own::containsKey))
-                .count();
-        return reservedIn(first)
-                .filter(reserved -> responding > voters.size() / 2)
-                .filter(reserved ->
-                        own.values().stream().allMatch(peer -> reservedIn(peer).equals(Optional.of(reserved))))
-                .map(reserved ->
-                        new Start(new Bootstrap(new Identity(first.clusterId(), reserved.id()), List.of(), listed)));
-    }
-
-    private static String noLeader(Set<URI> withData, Collection<MemberReport> responses) {
-        return "the members " + withData + " have data, but no leader that accepts new members. "
-                + (responses.stream().anyMatch(BootstrapMachine::hidesItsRole)
-                        ? "Some run without --initial-cluster-state=auto. If they have a leader, run etcdctl member remove"
-                                + " for this member's former ID, and then member add"
-                        : "Start the other members. If a majority has lost its data, restore a backup, or start one member"
-                                + " with --force-new-cluster");
     }
 
     private Poll keepWaiting(List<Member> listed, String reason) {
@@ -379,10 +349,6 @@ class BootstrapMachine implements PollLoop.Rules {
 
     private Optional<Member> reservedIn(MemberReport response) {
         return flags.seatIn(response).filter(member -> JoinRule.isReservedFor(member, flags.self()));
-    }
-
-    private static boolean hidesItsRole(MemberReport report) {
-        return report.join().role() == MemberReport.Role.UNKNOWN;
     }
 
     private static boolean isSameServer(MemberReport first, MemberReport second) {

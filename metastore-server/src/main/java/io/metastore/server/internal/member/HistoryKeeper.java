@@ -2,6 +2,7 @@ package io.metastore.server.internal.member;
 
 import io.metastore.api.log.History;
 import io.metastore.api.log.LevelRecord;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.data.StartException;
@@ -9,10 +10,10 @@ import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
 import io.metastore.server.internal.replication.Replica;
-import io.metastore.server.internal.replication.cluster.LevelPoll;
 import io.metastore.server.internal.replication.cluster.PeerStatus;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
+import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
@@ -249,10 +250,17 @@ public final class HistoryKeeper {
         return Optional.empty();
     }
 
-    /** Gives an upgraded cluster its identity, unless this member only missed it while it ran an older release. */
+    /** Gives an upgraded cluster its identity. Asks the peers first, because data below level 4 can lack one that they have. */
     private void propose(Replica replica) throws ExecutionException, InterruptedException {
-        Levels known = LevelPoll.run(state, self, peer -> PeerStatus.request(replica.peers(), peer, POLL_TIMEOUT))
-                .levels();
+        Levels known = levels();
+        List<Long> peers = state.members().members().stream()
+                .filter(member -> member.id() != self && member.hasStarted())
+                .map(Member::id)
+                .toList();
+        var reports = Completions.callAll(peers, peer -> PeerStatus.request(replica.peers(), peer, POLL_TIMEOUT));
+        for (Optional<PeerStatus.Report> report : reports.get().values()) {
+            known = report.map(PeerStatus.Report::levels).map(known::merge).orElse(known);
+        }
         if (lacksIdentity()) {
             Command command = known.history().isPresent()
                     ? new Command.MergeLevels(known.toRecord())

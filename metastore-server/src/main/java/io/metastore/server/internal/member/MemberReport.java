@@ -6,7 +6,6 @@ import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * PeerResponses} converts it to and from the wire.
  *
  * @param clusterId 0 while the server waits to found or join a cluster
- * @param responder its ID, its name and the peer URLs at which it runs; {@link #ANONYMOUS} if unknown
+ * @param responder its ID, its name and the peer URLs at which it runs
  * @param members its member list; empty until it has applied one
  * @param initial its {@code --initial-cluster}, with the IDs that derive from its token; empty if unknown
  * @param former the members that it has dropped by a force
  * @param history null until it is committed, and below feature level 4
- * @param appliedIndex the last log entry that its member list includes, if known
+ * @param appliedIndex the last log entry that its member list includes
  * @param automatic whether it runs with {@code --initial-cluster-state=auto}
  * @param noData whether it has no data, and knows of no member that has
  * @param serving whether it serves clients and has a leader
@@ -34,27 +33,19 @@ record MemberReport(
         List<Member> initial,
         List<Member> former,
         @Nullable ClusterIdentityClaim history,
-        OptionalLong appliedIndex,
+        long appliedIndex,
         boolean automatic,
         boolean noData,
         boolean serving,
         boolean provisional,
         long waitingProcess,
         Join join) {
-    static final Member ANONYMOUS = new Member(0, "", List.of(), List.of(), false);
-
-    enum Role {
-        LEADER,
-        NO_LEADER,
-        /** The server does not say whether it leads, and adds no members. */
-        UNKNOWN
-    }
 
     /**
      * @param id after a request to join, the ID to start with; otherwise 0
      * @param refusal the reason why there is no ID yet
      */
-    record Join(Role role, long id, String refusal) {}
+    record Join(boolean leader, long id, String refusal) {}
 
     static Builder builder() {
         return new Builder();
@@ -85,10 +76,6 @@ record MemberReport(
         return PeerUrls.of(responder);
     }
 
-    boolean isAnonymous() {
-        return responder.equals(ANONYMOUS);
-    }
-
     boolean waitsForCluster() {
         return clusterId == 0;
     }
@@ -98,7 +85,7 @@ record MemberReport(
     }
 
     boolean isLeader() {
-        return join.role == Role.LEADER;
+        return join.leader;
     }
 
     Optional<Member> find(long member) {
@@ -114,25 +101,14 @@ record MemberReport(
         return members.stream().filter(member -> !member.learner()).toList();
     }
 
-    /** The responder's ID. An anonymous responder is the member that its own list has at the polled URL, or else 0. */
-    long idAt(URI polled) {
-        return isAnonymous()
-                ? members.stream()
-                        .filter(member -> PeerUrls.of(member).contains(polled))
-                        .mapToLong(Member::id)
-                        .findFirst()
-                        .orElse(0)
-                : id();
-    }
-
     /** Whether the responder runs where its own list has it. */
     boolean runsAtItsUrls() {
         return PeerUrls.overlap(urlsOf(id()), urls());
     }
 
-    /** Whether its member list is known to be older than the other's. */
+    /** Whether its member list is older than the other's. */
     boolean isOlderThan(MemberReport other) {
-        return appliedIndex.isPresent() && appliedIndex.getAsLong() < other.appliedIndex.orElse(0);
+        return appliedIndex < other.appliedIndex;
     }
 
     /** The entry of the other responder among the members that this one has dropped by a force. */
@@ -159,18 +135,18 @@ record MemberReport(
 
     static final class Builder {
         private long clusterId;
-        private Member responder = ANONYMOUS;
+        private Member responder = new Member(0, "", List.of(), List.of(), false);
         private List<Member> members = List.of();
         private List<Member> initial = List.of();
         private List<Member> former = List.of();
         private @Nullable ClusterIdentityClaim history;
-        private OptionalLong appliedIndex = OptionalLong.empty();
+        private long appliedIndex;
         private boolean automatic;
         private boolean noData;
         private boolean serving;
         private boolean provisional;
         private long waitingProcess;
-        private Join join = new Join(Role.NO_LEADER, 0, "");
+        private Join join = new Join(false, 0, "");
 
         Builder cluster(long value) {
             clusterId = value;
@@ -202,7 +178,7 @@ record MemberReport(
             return this;
         }
 
-        Builder appliedIndex(OptionalLong value) {
+        Builder appliedIndex(long value) {
             appliedIndex = value;
             return this;
         }

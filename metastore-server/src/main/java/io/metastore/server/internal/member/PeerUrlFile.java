@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A forced member also keeps the members that it has dropped, because they may run on as a second cluster.
  *
- * <p>The file holds a CRC32C and a {@link MembersResponse}, with this member as the responder, which earlier releases
- * ignore. It is only a hint, so failures are logged. Thread-safe.
+ * <p>The file holds a CRC32C and a {@link MembersResponse}, with this member as the responder.
+ * It is only a hint, so failures are logged. Thread-safe.
  */
 final class PeerUrlFile {
 

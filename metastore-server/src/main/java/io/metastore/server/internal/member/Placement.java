@@ -6,6 +6,7 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
+import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +58,9 @@ class Placement implements PollLoop.Rules {
     private final long process;
     private final long self;
     private final Callers callers = new Callers(BootstrapMachine.REDIAL);
+    /** Whether a server with this cluster ID has responded that runs an old build. It may have later writes. */
+    private boolean oldBuildRuns;
+
     private Set<URI> polled = Set.of();
     private Map<URI, PeerHeaders> greetings = Map.of();
     private volatile Witnesses witnesses = new Witnesses(List.of(), 0, Set.of(), new AtomicBoolean());
@@ -131,6 +136,11 @@ class Placement implements PollLoop.Rules {
         }
     }
 
+    @Override
+    public void metOldBuild(long clusterId) {
+        oldBuildRuns |= clusterId == stored.clusterId();
+    }
+
     /** A copy can wait for days, and each poll costs the original's members a TLS handshake. */
     @Override
     public Duration pause(Duration electionTimeout) {
@@ -142,8 +152,8 @@ class Placement implements PollLoop.Rules {
         MemberReport newest = responses.values().stream()
                 .filter(peer -> stored.hasHistoryOf(peer) && !peer.urlsOf(self).isEmpty())
                 .filter(peer -> !peer.isOlderThan(stored))
-                .filter(peer -> peer.appliedIndex().orElse(Long.MAX_VALUE) >= storedUrlsIndex)
-                .max(Comparator.comparingLong(peer -> peer.appliedIndex().orElse(0)))
+                .filter(peer -> peer.appliedIndex() >= storedUrlsIndex)
+                .max(Comparator.comparingLong(MemberReport::appliedIndex))
                 .orElse(stored);
         Run run = runBy(newest, responses);
         boolean reached = witnesses.dialed.get() && witnesses.listed.equals(run.listed());
@@ -218,20 +228,20 @@ class Placement implements PollLoop.Rules {
                         && stored.hasHistoryOf(peer.getValue())
                         && PeerUrls.overlap(
                                 List.of(peer.getKey()),
-                                peer.getValue().urlsOf(peer.getValue().idAt(peer.getKey()))));
+                                peer.getValue().urlsOf(peer.getValue().id())));
     }
 
     /** A peer without a list dials the URLs that it has stored. Its call says which one, and as of which entry. */
     private Witnesses witnessesOf(MemberReport newest, Map<URI, MemberReport> responses) {
         List<URI> listed = newest.urlsOf(self);
         Set<Long> peers = new HashSet<>();
-        responses.forEach((url, peer) -> {
+        responses.values().forEach(peer -> {
             List<URI> theirs = (peer.members().isEmpty() ? stored : peer).urlsOf(self);
-            if (stored.hasHistoryOf(peer) && peer.idAt(url) != self && PeerUrls.overlap(theirs, listed)) {
-                peers.add(peer.idAt(url));
+            if (stored.hasHistoryOf(peer) && peer.id() != self && PeerUrls.overlap(theirs, listed)) {
+                peers.add(peer.id());
             }
         });
-        return new Witnesses(listed, newest.appliedIndex().orElse(0), peers, new AtomicBoolean());
+        return new Witnesses(listed, newest.appliedIndex(), peers, new AtomicBoolean());
     }
 
     /**
@@ -257,7 +267,7 @@ class Placement implements PollLoop.Rules {
                                 from,
                                 false,
                                 stored.history(),
-                                stored.appliedIndex().orElse(0),
+                                stored.appliedIndex(),
                                 url,
                                 0));
             }
@@ -296,13 +306,12 @@ class Placement implements PollLoop.Rules {
         return running > voters.size() / 2;
     }
 
-    /** A server that withholds the polled URL is dialed by no peer. An anonymous one is known only by that URL. */
+    /** A server that withholds the polled URL is dialed by no peer. */
     private boolean runsAs(Member member, URI polledUrl, MemberReport response) {
         return !response.waitsForPlace()
                 && stored.hasHistoryOf(response)
-                && (!response.isAnonymous()
-                        ? response.id() == member.id() && PeerUrls.overlap(List.of(polledUrl), response.urls())
-                        : PeerUrls.overlap(List.of(polledUrl), PeerUrls.of(member)));
+                && response.id() == member.id()
+                && PeerUrls.overlap(List.of(polledUrl), response.urls());
     }
 
     /** Default flags prove nothing: an operator often forces a member with no more than its data directory. */
@@ -334,11 +343,12 @@ class Placement implements PollLoop.Rules {
                 .filter(peer -> !isThisProcess(peer))
                 .filter(peer ->
                         own.hasHistoryOf(peer) || (!peer.provisional() && RelatedClusters.areRelated(flags, own, peer)))
-                .map(peer -> peer.isAnonymous()
-                        ? "a member of an earlier release"
-                        : peer.responder().name())
+                .map(peer -> peer.responder().name())
                 .distinct()
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (oldBuildRuns) {
+            running.add("a member that runs " + Handshake.OLD_BUILD);
+        }
         return running.isEmpty()
                 ? run
                 : new Exit(

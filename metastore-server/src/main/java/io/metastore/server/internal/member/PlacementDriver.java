@@ -28,7 +28,6 @@ import java.security.SecureRandom;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,7 +77,7 @@ public final class PlacementDriver {
         List<URI> flagged = flaggedUrls(flags);
         MemberReport described = flags.describe(self, flagged)
                 .cluster(identity.clusterId())
-                .appliedIndex(OptionalLong.of(state.appliedIndex()))
+                .appliedIndex(state.appliedIndex())
                 .members(members)
                 .history(claim)
                 .former(resumes ? PeerUrlFile.in(config.dataDir(), identity).former() : List.of())

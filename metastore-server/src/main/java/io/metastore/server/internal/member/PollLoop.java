@@ -7,6 +7,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.net.peer.ClusterView;
+import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerHeaders;
@@ -37,6 +38,9 @@ public final class PollLoop {
         default void listening(long now) {}
 
         BootstrapStep polled(Map<URI, MemberReport> responses, long now);
+
+        /** Called before {@link #polled}, whose responses lack those of old builds. */
+        default void metOldBuild(long clusterId) {}
 
         /** The pause after a poll that has decided nothing. */
         Duration pause(Duration electionTimeout);
@@ -126,6 +130,12 @@ public final class PollLoop {
             PeerDiscovery.greetAll(dialer, poll.greetings(), timeout);
             Map<URI, MembersResponse> responses =
                     PeerDiscovery.askAll(dialer, poll.contacts(), poll.request(), timeout, failures::add);
+            responses.forEach((url, response) -> {
+                if (PeerResponses.isOfOldBuild(response)) {
+                    failures.add(url + " runs " + Handshake.OLD_BUILD);
+                    rules.metOldBuild(response.getClusterId());
+                }
+            });
             step = rules.polled(PeerResponses.read(responses), now());
         }
         return step;
@@ -148,7 +158,7 @@ public final class PollLoop {
 
         @Override
         public MembersResponse members() {
-            return PeerResponses.write(rules.describe(now()), 1);
+            return PeerResponses.write(rules.describe(now()));
         }
 
         @Override

@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -155,7 +154,7 @@ class RunningMachine {
             // No cluster should give way to this member. The member itself gives way only once it knows all writes.
             report = report.toBuilder().provisional(true).build();
         }
-        return PeerResponses.write(report, clock.getAsLong() - startedAt + 1);
+        return PeerResponses.write(report);
     }
 
     /** The peer URLs that a handshake announces beside {@link Seat#announced}, given those of the applied member list. */
@@ -174,7 +173,7 @@ class RunningMachine {
                 .cluster(seat.identity().clusterId())
                 .members(members)
                 .former(seat.former())
-                .appliedIndex(OptionalLong.of(host.appliedIndex()))
+                .appliedIndex(host.appliedIndex())
                 .history(host.history())
                 .noData(host.isEmptyFounder())
                 .provisional(hasReached(State.CAUGHT_UP) && (!host.hasStoredKey() || host.hasJustFoundedAlone()))
@@ -338,11 +337,7 @@ class RunningMachine {
             }
             MemberReport own = describe(knownMembers());
             boolean keyless = own.provisional() && !host.hasStoredKey();
-            BootstrapStep step = related.compare(
-                            own,
-                            hasReached(State.SERVING),
-                            keyless,
-                            PeerResponses.readWithFormerMembers(responses, own))
+            BootstrapStep step = related.compare(own, hasReached(State.SERVING), keyless, PeerResponses.read(responses))
                     .orElse(null);
             if (step instanceof Exit exit) {
                 host.exit(exit);

@@ -11,7 +11,7 @@
  *       {@code ExitWatch} acts.
  * </ul>
  *
- * <p>The rules see every server as a {@code MemberReport}. {@code PeerResponses} converts it to and from the wire, for all releases.
+ * <p>The rules see every server as a {@code MemberReport}. {@code PeerResponses} converts it to and from the wire.
  *
  * <p>{@code startup} runs the phases of a start and connects all components. {@code metrics} binds them to metric names.
  */

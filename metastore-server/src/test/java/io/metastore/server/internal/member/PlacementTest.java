@@ -8,7 +8,6 @@ import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** A server starts on the data of member c, and advertises a new URL beside the listed one. */
@@ -71,6 +70,17 @@ class PlacementTest {
                         .contains("this server is a copy", "--force-new-cluster"));
     }
 
+    @Test
+    void forceIsRefusedBesideAnOldBuildOfItsOwnClusterOnly() {
+        placement.metOldBuild(8);
+        assertThat(placement.guardForce(CLAIMS, List.of())).isEqualTo(CLAIMS);
+
+        placement.metOldBuild(7);
+        assertThat(placement.guardForce(CLAIMS, List.of()))
+                .isInstanceOfSatisfying(BootstrapStep.Exit.class, exit -> assertThat(exit.reason())
+                        .contains("cannot force", "stop all members, upgrade them"));
+    }
+
     private static Member member(long id) {
         return new Member(id, "m" + id, List.of("http://10.0.0." + id + ":2380"), List.of(), false);
     }
@@ -82,7 +92,7 @@ class PlacementTest {
     private static MemberReport running(Member responder) {
         return MemberReport.builder()
                 .cluster(7)
-                .appliedIndex(OptionalLong.of(10))
+                .appliedIndex(10)
                 .responder(responder)
                 .members(List.of(A, B, C))
                 .build();

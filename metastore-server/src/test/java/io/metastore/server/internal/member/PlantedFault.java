@@ -29,7 +29,6 @@ enum PlantedFault {
     FOUNDERS_NEED_NO_CONFIRMATION("founded without agreement"),
     TWO_SILENT_SECONDS_SUFFICE("founded beside its running cluster"),
     LOST_MARK_IS_FINAL("does not heal"),
-    JOIN_NEEDS_THE_LEADER_FIELD("does not heal"),
     /** {@link SimulatedRaft} applies this one. */
     DEAD_LEARNER_KEEPS_ITS_PLACE("does not heal"),
 
@@ -135,11 +134,6 @@ enum PlantedFault {
                         ? Optional.empty()
                         : super.whyNotListened(responses, now);
             }
-
-            @Override
-            Optional<BootstrapStep> reservedByMajority(Map<URI, MemberReport> own) {
-                return fault == JOIN_NEEDS_THE_LEADER_FIELD ? Optional.empty() : super.reservedByMajority(own);
-            }
         };
     }
 
@@ -162,7 +156,7 @@ enum PlantedFault {
 
             @Override
             public void dialed(PeerHeaders caller, long now) {
-                boolean hasNoList = Long.valueOf(0).equals(caller.appliedIndex());
+                boolean hasNoList = caller.appliedIndex() == 0;
                 if (fault != (hasNoList ? PEER_WITHOUT_A_LIST_IS_NO_WITNESS : A_PEERS_CALL_PROVES_NOTHING)) {
                     super.dialed(caller, now);
                 }

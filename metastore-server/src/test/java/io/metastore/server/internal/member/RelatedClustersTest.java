@@ -12,45 +12,58 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Member a was forced below feature level 4. Its former members run a release that reports only its member list. */
+/** Member a was forced below feature level 4. So no history ID tells it from b and c, which it has dropped. */
 class RelatedClustersTest {
     private static final Member A = member(1);
     private static final Member B = member(2);
     private static final Member C = member(3);
 
-    private static final MembersResponse FORCED = listing(7, A).toBuilder()
-            .setResponder(A.toProto())
+    private static final MembersResponse FORCED = serving(7, A, A).toBuilder()
             .addFormerMembers(B.toProto())
             .addFormerMembers(C.toProto())
             .build();
-    private static final MembersResponse OLD = listing(7, A, B, C);
 
     private final RelatedClusters related =
             new RelatedClusters(new BootstrapFlags(A, List.of(A), 7, "token", false, false, true), List.of(B, C));
 
     @Test
-    void forcedMemberGivesWayToAQuorumOfThem() {
-        Map<URI, MembersResponse> responses = Map.of(url(B), OLD, url(C), OLD);
+    void forcedMemberGivesWayToADroppedMemberThatServes() {
+        Map<URI, MembersResponse> responses = Map.of(url(B), serving(7, B, A, B, C));
 
         assertThat(compare(false, responses)).containsInstanceOf(Exit.class);
         assertThat(compare(true, responses)).containsInstanceOf(RefuseWrites.class);
     }
 
     @Test
-    void oneOfThemIsNoSecondCluster() {
-        assertThat(compare(true, Map.of(url(A), FORCED, url(B), OLD))).isEmpty();
+    void droppedMemberThatDoesNotServeIsNoSecondCluster() {
+        MembersResponse leaderless =
+                serving(7, B, A, B, C).toBuilder().clearServingMillis().build();
+
+        assertThat(compare(true, Map.of(url(A), FORCED, url(B), leaderless))).isEmpty();
     }
 
     @Test
     void anotherClusterAtTheirUrlsIsIgnored() {
-        MembersResponse stranger = listing(8, B, C);
+        assertThat(compare(true, Map.of(url(B), serving(8, B, B, C), url(C), serving(8, C, B, C))))
+                .isEmpty();
+    }
 
-        assertThat(compare(true, Map.of(url(B), stranger, url(C), stranger))).isEmpty();
+    @Test
+    void responsesOfOldBuildsAreLeftOut() {
+        MembersResponse.Builder current = serving(7, B, A, B, C).toBuilder();
+        MembersResponse waiting =
+                MembersResponse.newBuilder().setResponder(C.toProto()).build();
+        Map<URI, MembersResponse> responses = Map.of(
+                url(A), current.clone().clearResponder().build(),
+                url(B), current.clone().clearAppliedIndex().build(),
+                url(C), waiting);
+
+        assertThat(PeerResponses.read(responses)).containsOnlyKeys(url(C));
     }
 
     private Optional<BootstrapStep> compare(boolean hasServed, Map<URI, MembersResponse> responses) {
         MemberReport own = PeerResponses.read(FORCED);
-        return related.compare(own, hasServed, false, PeerResponses.readWithFormerMembers(responses, own));
+        return related.compare(own, hasServed, false, PeerResponses.read(responses));
     }
 
     private static Member member(long id) {
@@ -61,8 +74,12 @@ class RelatedClustersTest {
         return URI.create(member.peerUrls().get(0));
     }
 
-    private static MembersResponse listing(long cluster, Member... members) {
-        MembersResponse.Builder response = MembersResponse.newBuilder().setClusterId(cluster);
+    private static MembersResponse serving(long cluster, Member responder, Member... members) {
+        MembersResponse.Builder response = MembersResponse.newBuilder()
+                .setClusterId(cluster)
+                .setResponder(responder.toProto())
+                .setAppliedIndex(10)
+                .setServingMillis(1);
         List.of(members).forEach(member -> response.addMembers(member.toProto()));
         return response.build();
     }

@@ -4,7 +4,6 @@ import io.grpc.Status;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
-import io.metastore.server.internal.member.SimulatedPod.Release;
 import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.Handshake;
@@ -31,7 +30,7 @@ final class SimulatedNetwork {
     boolean losesMessages;
     /** A pod that reaches no other, or null. */
     SimulatedPod cutOff;
-    /** Whether forced clusters report the members that they have dropped as removed, as release 3f7b0b58 does. */
+    /** A fault in the handshake, which {@link StopRules} must survive: forced clusters report their dropped members as removed. */
     boolean forcesReportRemovals;
 
     private final SimulatedPods world;
@@ -95,28 +94,16 @@ final class SimulatedNetwork {
     private MembersResponse respond(SimulatedPod pod, MembersRequest request) {
         if (!pod.runs()) {
             pod.process.starting.called(ClusterPeers.callerOf(request), world.now);
-            return PeerResponses.write(pod.process.starting.describe(world.now), 1);
+            return PeerResponses.write(pod.process.starting.describe(world.now));
         }
         pod.process.machine.metOtherCluster(ClusterPeers.callerOf(request));
         MembersResponse.Builder response = MembersResponse.newBuilder();
         boolean leads = pod.process.leader == pod && pod.serves();
-        boolean meant = request.getClusterId() == pod.volume.identity.clusterId() || pod.release != Release.CURRENT;
-        if (request.hasJoin() && meant && leads && pod.release != Release.WITHOUT_AUTO) {
+        boolean meant = request.getClusterId() == pod.volume.identity.clusterId();
+        if (request.hasJoin() && meant && leads) {
             response.setJoinedId(world.raft.admit(pod, Member.fromProto(request.getJoin())));
         }
         response.mergeFrom(pod.process.machine.respond()).setLeader(leads);
-        if (pod.release != Release.CURRENT) {
-            response.clearResponder()
-                    .clearInitialMembers()
-                    .clearHistory()
-                    .clearFormerMembers()
-                    .clearServingMillis()
-                    .clearAppliedIndex()
-                    .clearProvisional();
-        }
-        if (pod.release == Release.WITHOUT_AUTO) {
-            response.clearAutomatic().clearNoData().clearLeader();
-        }
         return response.build();
     }
 
@@ -180,7 +167,7 @@ final class SimulatedNetwork {
         if (forcesReportRemovals && hasDropped(target, caller)) {
             target.process.machine.metOtherCluster(headers.fromUrls());
             caller.process.machine.metOtherCluster(List.of(url));
-            reportRemoval(caller, url);
+            caller.process.machine.reportedRemoved(url);
             return;
         }
         Status refusal = target.process.handshake.refusalOf(headers);
@@ -192,7 +179,7 @@ final class SimulatedNetwork {
         }
         Handshake.Kind kind = Handshake.kindOf(refusal);
         if (kind == Handshake.Kind.REMOVED) {
-            reportRemoval(caller, url);
+            caller.process.machine.reportedRemoved(url);
         } else if (kind != Handshake.Kind.OTHER && caller.runs()) {
             caller.process.machine.metOtherCluster(List.of(url));
             if (kind == Handshake.Kind.OTHER_HISTORY) {
@@ -204,14 +191,13 @@ final class SimulatedNetwork {
     private static boolean hasDropped(SimulatedPod forced, SimulatedPod caller) {
         return forced.volume.log != null
                 && caller.volume.log != null
-                && caller.release == Release.CURRENT
                 && forced.volume.log.historyId() != caller.volume.log.historyId()
                 && forced.volume.identity.clusterId() == caller.volume.identity.clusterId()
                 && forced.volume.log.dropped().stream().anyMatch(member -> member.id() == caller.id());
     }
 
     /**
-     * A joining member of release 3f7b0b58 dials the members of each list that it replays. Those that accept it dial back,
+     * With {@link #forcesReportRemovals}, a joining member dials the members of each list that it replays. Those that accept it dial back,
      * when it has applied their removal.
      */
     void replayOldList(SimulatedPod joiner, SimulatedLog log) {
@@ -219,21 +205,12 @@ final class SimulatedNetwork {
             SimulatedPod old = resolve(urls(member).get(0));
             if (isConnected(joiner, old)
                     && old.runs()
-                    && old.release == Release.CURRENT
                     && old.volume.log != null
                     && old.process.handshake.refusalOf(joiner.process.handshake.headersTo(member.id(), old.url))
                             == null) {
-                reportRemoval(old, joiner.url);
+                old.process.machine.reportedRemoved(joiner.url);
             }
         }
-    }
-
-    private void reportRemoval(SimulatedPod pod, URI url) {
-        if (pod.release != Release.CURRENT) {
-            world.exit(pod, world.stopRules.removed(true));
-            return;
-        }
-        pod.process.machine.reportedRemoved(url);
     }
 
     private final class View implements ClusterView {

@@ -1,7 +1,6 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.server.internal.base.data.StopMark;
-import io.metastore.server.internal.member.SimulatedPod.Release;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.Command;
@@ -80,10 +79,7 @@ final class SimulatedOperator {
         preload(List.of(neighbour), 1, "etcd-cluster");
         if (random.nextInt(4) > 0) {
             preload(current(), replicas, "etcd-cluster");
-            Release release = List.of(Release.WITHOUT_AUTO, Release.PREVIOUS, Release.CURRENT, Release.CURRENT)
-                    .get(random.nextInt(4));
-            current().forEach(pod -> pod.release = release);
-            world.note("operator", "has " + replicas + " pods of release " + release);
+            world.note("operator", "has " + replicas + " pods");
         }
         current().forEach(this::create);
         world.rounds(random.nextInt(3));
@@ -120,8 +116,7 @@ final class SimulatedOperator {
             case 6 -> restore();
             case 7 -> force(pod);
             case 8 -> {
-                world.note(pod, "is upgraded and rendered again");
-                pod.release = Release.CURRENT;
+                world.note(pod, "is rendered again");
                 create(pod);
                 move(pod, random.nextBoolean());
             }
@@ -198,7 +193,6 @@ final class SimulatedOperator {
             world.stop(pod);
         }
         preload(restored, replicas, "restored-" + world.newId());
-        restored.forEach(pod -> pod.release = Release.CURRENT);
         current().forEach(this::create);
     }
 
@@ -409,10 +403,8 @@ final class SimulatedOperator {
         world.network.losesMessages = false;
         world.pods.forEach(this::publish);
         current().forEach(pod -> pod.scheduled = true);
-        finishReplacementsOfEarlierRelease();
         for (SimulatedPod pod : current()) {
-            if (pod.release != Release.CURRENT || pod.replicas != replicas || pod.forceFlag) {
-                pod.release = Release.CURRENT;
+            if (pod.replicas != replicas || pod.forceFlag) {
                 create(pod);
             }
         }
@@ -420,33 +412,6 @@ final class SimulatedOperator {
             world.require(remedies < 4 && applyRunbook(), current(), "does not heal");
         }
         world.require(neighbour.isWritable() && neighbour.volume.members().size() == 1, neighbour, "was disturbed");
-    }
-
-    /** A rollout waits for each pod, so the earlier release must take an empty one back after a remove and an add. */
-    private void finishReplacementsOfEarlierRelease() {
-        if (current().stream().noneMatch(pod -> pod.release == Release.WITHOUT_AUTO)) {
-            return;
-        }
-        world.rounds(3);
-        for (SimulatedPod pod : current()) {
-            SimulatedPod leader = leader().orElse(null);
-            if (leader != null
-                    && pod.waits()
-                    && current().stream().allMatch(other -> isWaitingOrLedBy(other, leader))) {
-                world.note(pod, "is removed and added");
-                if (seatOf(pod, leader)
-                        .map(seat -> world.raft.remove(leader, seat.id()))
-                        .orElse(true)) {
-                    world.raft.add(leader, List.of(pod.url.toString()));
-                    world.rounds(3);
-                    world.require(pod.isWritable(), pod, "does not heal");
-                }
-            }
-        }
-    }
-
-    private static boolean isWaitingOrLedBy(SimulatedPod pod, SimulatedPod leader) {
-        return pod.waits() || (pod.isWritable() && pod.process.leader == leader);
     }
 
     private boolean settle() {

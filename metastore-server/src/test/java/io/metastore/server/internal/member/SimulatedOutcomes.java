@@ -2,7 +2,6 @@ package io.metastore.server.internal.member;
 
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
-import io.metastore.server.internal.member.SimulatedPod.Release;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
 import io.metastore.storage.cluster.Member;
 import java.util.HashMap;
@@ -81,9 +80,7 @@ final class SimulatedOutcomes {
     /** Only a provisional cluster may stop while it serves, and only for a real rival. */
     void checkYielding(SimulatedPod pod, BootstrapStep step) {
         world.require(
-                world.pods.stream()
-                        .anyMatch(other ->
-                                isRival(pod, other) || isInOldQuorum(pod, other) || hasTheOnlyKeys(other, pod)),
+                world.pods.stream().anyMatch(other -> isRival(pod, other) || hasTheOnlyKeys(other, pod)),
                 pod,
                 "yielded to nobody");
         world.require(
@@ -95,9 +92,7 @@ final class SimulatedOutcomes {
     void checkRemoval(SimulatedPod pod, SimulatedPod reporter) {
         SimulatedLog log = pod.volume.log;
         SimulatedLog theirs = reporter.volume.log;
-        boolean own = log == null
-                || reporter.release != Release.CURRENT
-                || (theirs != null && theirs.historyId() == log.historyId());
+        boolean own = log == null || (theirs != null && theirs.historyId() == log.historyId());
         world.require(
                 own,
                 pod,
@@ -152,20 +147,6 @@ final class SimulatedOutcomes {
                 && other.volume.log.historyId() != pod.volume.log.historyId();
     }
 
-    /** An earlier release does not report that it serves, and will never give way. Its running quorum is about to serve. */
-    private boolean isInOldQuorum(SimulatedPod forced, SimulatedPod other) {
-        if (forced.volume.former.isEmpty() || other.release == Release.CURRENT || !hasOtherHistory(forced, other)) {
-            return false;
-        }
-        List<Member> voters = other.volume.members().stream()
-                .filter(member -> !member.learner())
-                .toList();
-        long running = voters.stream()
-                .filter(voter -> world.pods.stream().anyMatch(pod -> pod.isAt(voter) && hasOtherHistory(forced, pod)))
-                .count();
-        return running > voters.size() / 2;
-    }
-
     private static boolean hasOtherHistory(SimulatedPod pod, SimulatedPod other) {
         return other.runs()
                 && other.namespace.equals(pod.namespace)
@@ -175,8 +156,6 @@ final class SimulatedOutcomes {
 
     private boolean sees(SimulatedPod pod, SimulatedPod other) {
         return world.network.isReliable()
-                && pod.release == Release.CURRENT
-                && other.release == Release.CURRENT
                 && !pod.process.displaced
                 && !other.process.displaced
                 && isReached(pod)

@@ -11,7 +11,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,13 +20,6 @@ final class SimulatedPod {
     private static final Map<List<Object>, BootstrapFlags> FLAGS = new ConcurrentHashMap<>();
 
     private static final List<URI> DEFAULT_URLS = List.of(URI.create("http://localhost:2380"));
-
-    /** Earlier releases only run on existing data, and their responses lack fields. */
-    enum Release {
-        WITHOUT_AUTO,
-        PREVIOUS,
-        CURRENT
-    }
 
     /** {@code --initial-cluster-state}. */
     enum InitialState {
@@ -124,7 +116,6 @@ final class SimulatedPod {
     final List<Volume> setAside = new ArrayList<>();
 
     Volume volume = new Volume();
-    Release release = Release.CURRENT;
     int address;
 
     /** The chart's value from which the pod was rendered. */
@@ -211,7 +202,7 @@ final class SimulatedPod {
                 .cluster(volume.identity.clusterId())
                 .members(PeerUrlFile.withVotes(volume.members()))
                 .former(volume.former)
-                .appliedIndex(OptionalLong.of(applied() == null ? 0 : applied().index()))
+                .appliedIndex(applied() == null ? 0 : applied().index())
                 .history(volume.log == null ? null : volume.log.claim())
                 .build();
     }

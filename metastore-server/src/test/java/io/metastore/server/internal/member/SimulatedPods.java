@@ -5,7 +5,6 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
-import io.metastore.server.internal.member.SimulatedPod.Release;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
 import io.metastore.storage.cluster.Member;
 import java.util.ArrayList;
@@ -13,7 +12,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -80,7 +78,7 @@ final class SimulatedPods {
         raft.elect();
         // The members of one round compare at the same time, before any of them has acted.
         for (SimulatedPod pod : pods) {
-            if (pod.runs() && pod.process.machine.tick() && pod.release == Release.CURRENT) {
+            if (pod.runs() && pod.process.machine.tick()) {
                 uninterrupted(pod.process.machine::check);
             } else if (pod.process != null && pod.process.poll != null) {
                 poll(pod);
@@ -93,9 +91,6 @@ final class SimulatedPods {
     // Starting
 
     private void start(SimulatedPod pod) {
-        if (pod.volume.log == null || pod.volume.mark == StopMark.LOST || pod.forceFlag) {
-            pod.release = Release.CURRENT;
-        }
         pod.process = new SimulatedPod.Process();
         pod.process.flags = fault.flags(pod.flags());
         BootstrapMachine machine = fault.machine(pod.process.flags, pod.volume.disk(), now);
@@ -270,16 +265,10 @@ final class SimulatedPods {
         }
     }
 
-    /** As {@link MemberRemovalMonitor} does. An earlier release also counts its voters, without a poll. */
+    /** As {@link MemberRemovalMonitor} does. */
     private void checkOwnRemoval(SimulatedPod pod) {
         if (pod.runs() && pod.process.host.removed().contains(pod.id())) {
             exit(pod, stopRules.removed(false));
-        } else if (pod.runs() && pod.release != Release.CURRENT) {
-            Set<Long> voters = pod.process.host.voters();
-            List<Long> others = pod.process.host.peersWithOtherHistory().stream()
-                    .filter(voters::contains)
-                    .toList();
-            stopRules.outvoted(null, voters.size(), others).ifPresent(exit -> exit(pod, exit));
         }
     }
 
@@ -288,10 +277,8 @@ final class SimulatedPods {
     /** The check before a member serves. A round is longer than it listens. */
     void compare(SimulatedPod pod) {
         var unused = pod.process.machine.caughtUp(false);
-        if (pod.release == Release.CURRENT) {
-            uninterrupted(pod.process.machine::compare);
-            carryOut(pod);
-        }
+        uninterrupted(pod.process.machine::compare);
+        carryOut(pod);
     }
 
     private void carryOut(SimulatedPod pod) {

@@ -71,7 +71,7 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
             return;
         }
         byte[] body = message.getBody().toByteArray();
-        if (message.hasBodyCrc32C() && message.getBodyCrc32C() != crc32c(body)) {
+        if (message.getBodyCrc32C() != crc32c(body)) {
             stream.reject(Status.DATA_LOSS.withDescription("checksum mismatch in a peer message"));
             return;
         }

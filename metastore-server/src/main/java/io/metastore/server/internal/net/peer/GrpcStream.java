@@ -15,7 +15,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 
-/** The dialing side of the gRPC peer protocol, for older members and HTTP/2 proxies. */
+/** The dialing side of the gRPC peer protocol, for HTTP/2 proxies. */
 final class GrpcStream extends ClientCall.Listener<PeerAnswer> implements PeerStream {
     static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 

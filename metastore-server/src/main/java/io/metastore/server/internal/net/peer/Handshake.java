@@ -20,6 +20,12 @@ public class Handshake {
 
     static final String CLUSTER_MISMATCH = "cluster ID mismatch";
 
+    /** Ends each message about a peer that no member can run beside. */
+    public static final String OLD_BUILD =
+            "a build older than c54203ad; stop all members, upgrade them, and start them again";
+
+    static final String OLD_CALLER = "the caller runs " + OLD_BUILD;
+
     /** The reasons for a closed connection that a caller acts on. */
     public enum Kind {
         REMOVED,
@@ -56,11 +62,6 @@ public class Handshake {
             return Kind.OTHER_HISTORY;
         }
         return description.startsWith(CLUSTER_MISMATCH) ? Kind.OTHER_CLUSTER : Kind.OTHER;
-    }
-
-    /** Whether the caller's URLs are safe to dial. In earlier releases, a copy of a member announces its own. */
-    public static boolean hasCheckedItsUrls(PeerHeaders caller) {
-        return caller.appliedIndex() != null;
     }
 
     /** Keeps accepting a removed member until it is explicitly rejected. */
@@ -135,6 +136,11 @@ public class Handshake {
         if (caller.toHasServed() && !cluster.remembersServing(caller.from())) {
             return mismatch("member %x does not know that it has served: its data may be gone", self);
         }
+        // c54203ad is the first release that names the URL. An absent history says nothing about the build: data below
+        // feature level 4 has none.
+        if (caller.toUrl() == null) {
+            return Status.FAILED_PRECONDITION.withDescription(OLD_CALLER);
+        }
         // A member with peers may have missed the addition of its caller. This comes last, so that the reports above
         // still arrive.
         if (cluster.isAlone() && !kept.contains(caller.from())) {
@@ -169,8 +175,7 @@ public class Handshake {
 
     /** Whether the caller runs on a directory that the member has left behind, and that lacks the member update. */
     protected boolean hasMovedAway(PeerHeaders caller) {
-        Long theirIndex = caller.appliedIndex();
-        if (theirIndex == null || theirIndex >= cluster.appliedIndex()) {
+        if (caller.appliedIndex() >= cluster.appliedIndex()) {
             return false;
         }
         List<URI> listed = cluster.urlsOf(caller.from());

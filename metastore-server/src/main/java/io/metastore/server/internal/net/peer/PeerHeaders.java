@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param fromUrls the caller's advertised URLs
  * @param toHasServed whether the caller knows that the recipient has served before
  * @param history the caller's; null below feature level 4
- * @param appliedIndex the last log entry that the caller's member list includes; null from earlier releases
- * @param toUrl the URL that the caller has dialed; null from earlier releases
+ * @param appliedIndex the last log entry that the caller's member list includes
+ * @param toUrl the URL that the caller has dialed. {@link Handshake} refuses a caller that names none
  * @param toUrlListedAt the log index as of which the caller's stored peer URLs have that one for the recipient; 0 if they do not
  */
 public record PeerHeaders(
@@ -28,7 +28,7 @@ public record PeerHeaders(
         List<URI> fromUrls,
         boolean toHasServed,
         @Nullable ClusterIdentityClaim history,
-        @Nullable Long appliedIndex,
+        long appliedIndex,
         @Nullable URI toUrl,
         long toUrlListedAt) {
     private static final Metadata.Key<String> CLUSTER = key("metastore-cluster-id");
@@ -69,9 +69,7 @@ public record PeerHeaders(
         if (history != null) {
             metadata.put(HISTORY, history.encode());
         }
-        if (appliedIndex != null) {
-            metadata.put(APPLIED_INDEX, appliedIndex.toString());
-        }
+        metadata.put(APPLIED_INDEX, Long.toString(appliedIndex));
         if (toUrl != null) {
             metadata.put(TO_URL, toUrl.toASCIIString());
         }
@@ -133,7 +131,7 @@ public record PeerHeaders(
                     parsed,
                     metadata.containsKey(TO_HAS_SERVED),
                     history == null ? null : ClusterIdentityClaim.decode(history),
-                    appliedIndex == null ? null : Long.valueOf(appliedIndex),
+                    appliedIndex == null ? 0 : Long.parseLong(appliedIndex),
                     toUrl == null ? null : new URI(toUrl),
                     listedAt == null ? 0 : Long.parseLong(listedAt));
         } catch (IllegalArgumentException | URISyntaxException malformed) {

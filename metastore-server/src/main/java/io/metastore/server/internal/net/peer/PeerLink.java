@@ -23,6 +23,10 @@ final class PeerLink implements AutoCloseable {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final long FIRST_PAUSE_NANOS = SECOND / 20;
     private static final long MAX_PAUSE_NANOS = SECOND;
+
+    /** Longer than the pause between a peer's calls, each of which can renew it. */
+    private static final long SUSPEND_NANOS = 5 * SECOND;
+
     private static final long MIN_CONNECT_NANOS = 3 * SECOND;
     private static final long MIN_SILENCE_NANOS = 2 * SECOND;
     /** The silence timeout doubles when a connection younger than this exceeds it, which prevents reconnect storms. */
@@ -216,6 +220,12 @@ final class PeerLink implements AutoCloseable {
     /** Closes unwanted connections; the link reconnects later. */
     synchronized void reset() {
         end("reset");
+    }
+
+    /** Closes the connections, and opens none for some seconds or until {@link #connectNow}. */
+    synchronized void suspend(String reason) {
+        end(reason);
+        tryAtNanos = System.nanoTime() + SUSPEND_NANOS;
     }
 
     @Override

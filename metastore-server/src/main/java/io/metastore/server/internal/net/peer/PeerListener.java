@@ -53,6 +53,9 @@ final class PeerListener implements AutoCloseable {
 
         void connected(PeerHeaders caller);
 
+        /** A caller with this ID runs {@link Handshake#OLD_BUILD}. */
+        void refusedAsOld(long member);
+
         void disconnected(Caller from);
 
         PeerTraffic trafficWith(long member);
@@ -151,6 +154,9 @@ final class PeerListener implements AutoCloseable {
         Status refusal = handshake.refusalOf(headers);
         if (headers == null || refusal != null) {
             logRefusal(headers, refusal == null ? Status.INTERNAL : refusal);
+            if (headers != null && refusal != null && Handshake.OLD_CALLER.equals(refusal.getDescription())) {
+                target.refusedAsOld(headers.from());
+            }
             wire.close(refusal == null ? Status.INTERNAL : refusal);
             return null;
         }

@@ -424,10 +424,17 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         @Override
         public void connected(PeerHeaders caller) {
             called = true;
-            if (Handshake.hasCheckedItsUrls(caller)) {
-                addresses.announced(caller.from(), caller.fromUrls());
-            }
+            addresses.announced(caller.from(), caller.fromUrls());
             suggest(caller.from(), caller.fromUrls());
+        }
+
+        /** An old build accepts this member's calls, and would follow its log. A connected member is not the caller. */
+        @Override
+        public void refusedAsOld(long member) {
+            PeerLink link = links.get(member);
+            if (link != null && !listener.hasStreamOf(member)) {
+                link.suspend("the peer runs " + Handshake.OLD_BUILD);
+            }
         }
 
         @Override

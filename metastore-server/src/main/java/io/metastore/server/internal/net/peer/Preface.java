@@ -6,8 +6,8 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.nio.ByteBuffer;
 
 /**
- * Negotiates the framed protocol. The dialer's offer is a valid start of HTTP/2 with one private setting. Older members
- * and HTTP/2 proxies ignore the setting and respond with their own SETTINGS, which selects gRPC without a timeout.
+ * Negotiates the framed protocol. The dialer's offer is a valid start of HTTP/2 with one private setting. HTTP/2
+ * proxies ignore the setting and respond with their own SETTINGS, which selects gRPC without a timeout.
  */
 final class Preface {
     /** The connection preface, and a SETTINGS frame that sets 0xf04d to 1. */

@@ -82,8 +82,8 @@ final class HashJobs {
         return claim;
     }
 
-    /** Starts a hash that is not shared. Cancelling the future stops it. */
-    CompletableFuture<KvHash> start(Supplier<KvHash> hash) {
+    /** Cancelling the future stops the hash. */
+    private CompletableFuture<KvHash> start(Supplier<KvHash> hash) {
         CompletableFuture<KvHash> result = new CompletableFuture<>();
         FutureTask<Boolean> task = new FutureTask<>(() -> {
             try {

@@ -37,14 +37,11 @@ public final class PeerHashes {
     private static final String STATE_HASH = "StateHash";
     /** The hash that a compaction has stored. */
     private static final String COMPACTION_HASH = "CompactionHash";
-    /** Either of the two, within one request timeout. Older releases have only this method. */
-    private static final String HASH_KV = "HashKV";
 
     private static final String STILL_HASHING = "still hashing";
     /** A peer that hashes more slowly than this has a stalled disk. */
     private static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
-    private static final long OLDER_RELEASE_HASHED_KEYS = 1_000_000;
     private static final long RETRY_MILLIS = 20;
     /** No member has this ID. */
     private static final long SELF = 0;
@@ -68,7 +65,6 @@ public final class PeerHashes {
         this.timeout = timeout;
         peers.handle(STATE_HASH, (from, body, reply) -> parse(body, reply, at -> serveState(from, at, reply)));
         peers.handle(COMPACTION_HASH, (from, body, reply) -> parse(body, reply, at -> serveCompaction(at, reply)));
-        peers.handle(HASH_KV, (from, body, reply) -> parse(body, reply, at -> serveOlderRelease(at, reply)));
     }
 
     /** Computes the local hash. Fails as {@link StateMachine#hashKv} does, or if the executor is overloaded. */
@@ -120,20 +116,9 @@ public final class PeerHashes {
         });
     }
 
-    /** An older release rejects an unknown method at once, with an error that has no kind of its own. */
     private CompletableFuture<byte[]> call(long member, String method, long revision) {
         byte[] query = HashQuery.newBuilder().setRevision(revision).build().toByteArray();
-        long start = System.nanoTime();
-        return peers.call(member, method, query, timeout).exceptionallyCompose(failure -> {
-            boolean rejected = Completions.causeOf(failure) instanceof PeerException known
-                    && known.kind() == PeerException.Kind.UNKNOWN
-                    && System.nanoTime() - start < timeout.toNanos() / 2;
-            // That release stores no compaction hash of a large store, and would read all of it for each request.
-            boolean futile = method.equals(COMPACTION_HASH) && state.store().liveKeys() >= OLDER_RELEASE_HASHED_KEYS;
-            return rejected && !futile
-                    ? peers.call(member, HASH_KV, query, timeout)
-                    : CompletableFuture.failedFuture(failure);
-        });
+        return peers.call(member, method, query, timeout);
     }
 
     /** Waits until the peer is connected or proves unreachable for now. */
@@ -193,15 +178,6 @@ public final class PeerHashes {
                 .ifPresentOrElse(
                         hash -> respond(hash, null, reply),
                         () -> reply.failed(new PeerException(PeerException.Kind.BUSY, "no hash is stored")));
-    }
-
-    private void serveOlderRelease(long revision, PeerTransport.Reply reply) {
-        CompletableFuture<KvHash> result = jobs.start(() -> state.hashKv(revision));
-        var timing = timer.schedule(() -> result.cancel(false), timeout.toNanos(), TimeUnit.NANOSECONDS);
-        var unused = result.whenComplete((hash, failure) -> {
-            timing.cancel(false);
-            respond(hash, failure, reply);
-        });
     }
 
     private Optional<KvHash> stored(long revision) {

@@ -18,8 +18,8 @@ class ClusterIdentityGateTest {
     @CsvSource(delimiter = '|', textBlock = """
             one history               | committed,a,1,0,0 | committed,a,1,0,0 | SAME
             two histories             | committed,a,1,0,0 | committed,b,1,0,0 | OTHER
-            older release calls       | committed,a,1,0,0 |                   | SAME
-            older release is called   |                   | committed,a,1,0,0 | SAME
+            data below level 4 calls  | committed,a,1,0,0 |                   | SAME
+            called with such data     |                   | committed,a,1,0,0 | SAME
             founding                  | pending,0,0,0,0   | pending,0,0,0,0   | SAME
             empty member is called    | pending,0,0,0,0   | committed,a,1,7,0 | SAME
             empty member calls        | committed,a,1,0,0 | pending,0,0,0,0   | UNPROVEN

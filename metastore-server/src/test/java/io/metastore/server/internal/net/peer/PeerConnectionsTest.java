@@ -16,6 +16,7 @@ import io.metastore.server.internal.process.logging.LogSetup;
 import io.metastore.server.internal.process.logging.TestLogging;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.netty.buffer.Unpooled;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Peer connections through proxies, slow links and firewalls. */
 @Timeout(60)
@@ -241,6 +243,78 @@ class PeerConnectionsTest {
                         .startsWith("MSP1")
                         .contains(each.getKey());
             }
+        }
+    }
+
+    /** The headers are those that c54203ad sends, for data with and without a history ID. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\nmetastore-history=committed,a,1,0,0"})
+    void acceptsTheHandshakeOfTheOldestSupportedRelease(String history) throws Exception {
+        String dialed = "\nmetastore-to-url=" + urlOf(calleePort);
+
+        Frame response = greet("\nmetastore-applied-index=5" + dialed + history);
+
+        assertThat(response.enablesCheckedHeaders())
+                .as(() -> new String(response.body(), US_ASCII))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\nmetastore-history=committed,a,1,0,0\nmetastore-applied-index=5"})
+    void refusesAnOlderBuildAndNamesTheStep(String headers, @TempDir Path directory) throws Exception {
+        String step = "older than c54203ad; stop all members, upgrade them, and start them again";
+        Path log = directory.resolve("log");
+        LogSetup.apply(new LogConfig("info", LogConfig.Format.JSON, List.of(log.toString()), Optional.empty()));
+        try {
+            Frame response = greet(headers);
+
+            assertThat(response.type()).isEqualTo(Frame.CLOSE);
+            assertThat(new String(response.body(), US_ASCII)).contains(step);
+            Eventually.await(
+                    TIMEOUT, () -> "the step", () -> Files.readString(log).contains(step));
+        } finally {
+            TestLogging.restore();
+        }
+    }
+
+    @Test
+    void closesItsOwnLinkToAnOlderBuildUntilThatIsUpgraded() throws Exception {
+        int port = FreePorts.next();
+        PeerNetwork peer = start(CALLER, port);
+        peer.block(Set.of(urlOf(calleePort)));
+        callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
+        Eventually.await(TIMEOUT, () -> "a connection", () -> callee.connectedFor(CALLER) != null);
+
+        var unused = greet("");
+        assertThat(callee.traffic().get(CALLER).disconnects()).isEqualTo(1);
+
+        peer.block(Set.of());
+        Eventually.await(
+                TIMEOUT,
+                () -> "both connections",
+                () -> callee.connectedFor(CALLER) != null && peer.connectedFor(CALLEE) != null);
+        unused = greet(""); // a copy that was not upgraded
+        assertThat(callee.traffic().get(CALLER).disconnects()).isEqualTo(1);
+    }
+
+    /** Sends the headers of every build and the given ones to the callee, and returns its first frame. */
+    private Frame greet(String moreHeaders) throws IOException {
+        String headers = "metastore-cluster-id=1\nmetastore-from=1\nmetastore-to=2\nmetastore-from-urls="
+                + urlOf(FreePorts.next()) + moreHeaders;
+        Frame hello = Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS, headers.getBytes(US_ASCII));
+        try (Socket socket = new Socket("127.0.0.1", calleePort)) {
+            socket.getOutputStream().write(Preface.OFFER);
+            socket.getOutputStream().write(hello.head(false));
+            socket.getOutputStream().write(hello.body());
+            socket.getInputStream().skipNBytes(Integer.BYTES);
+            FrameReader reader = new FrameReader();
+            Frame response = null;
+            while (response == null) {
+                byte[] next = socket.getInputStream().readNBytes(1);
+                assertThat(next).as("the rest of the frame").isNotEmpty();
+                response = reader.read(Unpooled.wrappedBuffer(next), PeerListener.MAX_HANDSHAKE_BYTES);
+            }
+            return response;
         }
     }
 

@@ -425,10 +425,10 @@ class PeerNetworkTest {
 
     private static PeerAnswer responseTo(ManagedChannel channel, PeerCall call) throws Exception {
         CompletableFuture<PeerAnswer> response = new CompletableFuture<>();
+        URI url = URI.create("http://127.0.0.1:1");
         PeerGrpc.newStub(channel)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(new PeerHeaders(
-                                1, 12, 11, List.of(URI.create("http://127.0.0.1:1")), false, null, null, null, 0)
-                        .toMetadata()))
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
+                        new PeerHeaders(1, 12, 11, List.of(url), false, null, 0, url, 0).toMetadata()))
                 .connect(new StreamObserver<>() {
                     @Override
                     public void onNext(PeerAnswer got) {

@@ -199,13 +199,14 @@ public final class BootstrapDriver implements AutoCloseable {
      *
      * @param restored whether this is the first start after a restore
      */
-    public ExitWatch watch(StateMachine state, Bootstrap bootstrap, Seat seat, boolean restored, boolean forced)
+    public RunningDriver watch(StateMachine state, Bootstrap bootstrap, Seat seat, boolean restored, boolean forced)
             throws IOException, StartException {
-        HistoryKeeper history = new HistoryKeeper(data, state, bootstrap, restored, forced);
+        HistoryDriver history = new HistoryDriver(data, state, bootstrap, restored, forced);
         boolean alone = bootstrap.founders().size() == 1;
         // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
         boolean empty = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
-        // A restore that is repeated for one member gives it the ID of a voter, without that voter's log.
+        // If the restore of m1, m2 and m3 is later repeated for m2 alone, m2 has a voter's ID without that voter's log.
+        // The mark makes it stop when m1 reports that it has served.
         if ((empty && !alone) || (restored && state.members().members().size() > 1 && isUnusedRestore())) {
             data.marks().noteNew();
         }
@@ -213,8 +214,8 @@ public final class BootstrapDriver implements AutoCloseable {
                 && bootstrap.founders().isEmpty()
                 && !restored
                 && !data.marks().isNewlyImported();
-        ExitWatch.Start start = new ExitWatch.Start(empty, alone, joining, restored, forced);
-        return new ExitWatch(flags, data, state, seat, start, history, PollLoop.timeout(config));
+        RunningDriver.Start start = new RunningDriver.Start(empty, alone, joining, restored, forced);
+        return new RunningDriver(flags, data, state, seat, start, history, PollLoop.timeout(config));
     }
 
     /** Most releases raise a restored directory's level at its first start, but level 3's restore raises it at once. */

@@ -71,8 +71,9 @@ record BootstrapFlags(
     }
 
     /**
-     * Whether the responder's cluster is the one that these flags describe. A restore or a replacement changes the IDs, so it
-     * is enough that the cluster lists another initial member. Listing this server is not, because its address may be reused.
+     * Whether the responder's cluster is the one that these flags describe. If m1's flags name m1 and m2, it is enough
+     * that the cluster lists m2, because a restore or a replacement changes the IDs. Listing m1 is not enough, because
+     * m1 may have got the address of another cluster's member.
      *
      * @param url where the response came from
      */
@@ -108,7 +109,7 @@ record BootstrapFlags(
     }
 
     /** The member at this server's URLs in the responder's list. */
-    Optional<Member> seatIn(MemberReport response) {
+    Optional<Member> memberAtOwnUrls(MemberReport response) {
         return response.members().stream()
                 .filter(member -> overlap(member, self))
                 .findFirst();

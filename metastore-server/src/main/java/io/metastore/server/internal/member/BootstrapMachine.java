@@ -168,7 +168,7 @@ class BootstrapMachine implements PollLoop.Rules {
                 strangers.add(url);
             }
         });
-        // A caller may be a member, unless its own cluster has responded at its URL.
+        // A caller may be a member with data, unless the poll of its URL has shown an unrelated cluster.
         Set<URI> withData = new TreeSet<>(calling);
         withData.removeAll(strangers);
         withData.addAll(own.keySet());
@@ -218,8 +218,9 @@ class BootstrapMachine implements PollLoop.Rules {
     }
 
     /**
-     * No other server confirms that a sole initial member can be reached. The absence of callers means nothing until its own
-     * name leads to it, and they have had time to dial again.
+     * Empty once this server has listened long enough for members with data. Suppose that m1 is the only initial
+     * member, m2 was added later, and m1 returns empty at a new address. Then m2's silence means nothing until m1's
+     * host name leads to m1, and m2 has had time to dial again.
      */
     Optional<String> whyNotListened(Map<URI, MemberReport> responses, long now) {
         if (checksOwnName()
@@ -238,7 +239,10 @@ class BootstrapMachine implements PollLoop.Rules {
         return flags.otherInitialMembers().isEmpty() && BootstrapFlags.isKnownByName(flags.self());
     }
 
-    /** An added member's ID does not derive from the token. */
+    /**
+     * Whether the directory shows that a cluster has existed: it is marked as lost, or has the ID of an added member,
+     * which does not derive from the token.
+     */
     private boolean knowsOfCluster() {
         return disk.identity != null
                 && (disk.mark == StopMark.LOST
@@ -284,7 +288,10 @@ class BootstrapMachine implements PollLoop.Rules {
         return new Poll(Set.of(leaders.get(0).getKey()), request, "");
     }
 
-    /** The directory proves that this identity has not voted, and the cluster may need that vote to elect a leader. */
+    /**
+     * Whether to resume with the stored ID. If m2 was added and crashed before its first vote, m1 may need that vote to
+     * elect a leader, so m2 cannot wait for one.
+     */
     private boolean isUnusedIn(Identity stored, Collection<MemberReport> cluster) {
         return disk.mark == StopMark.NONE
                 && !cluster.isEmpty()
@@ -348,7 +355,7 @@ class BootstrapMachine implements PollLoop.Rules {
     }
 
     private Optional<Member> reservedIn(MemberReport response) {
-        return flags.seatIn(response).filter(member -> JoinRule.isReservedFor(member, flags.self()));
+        return flags.memberAtOwnUrls(response).filter(member -> JoinRule.isReservedFor(member, flags.self()));
     }
 
     private static boolean isSameServer(MemberReport first, MemberReport second) {

@@ -45,10 +45,10 @@ sealed interface BootstrapStep {
      *
      * @param listed the peer URLs that the cluster has for the member; empty if they are unknown
      * @param confirmed those of them at which this server runs
-     * @param copy whether it may be a copy. It then announces no other URL, and a force makes it a cluster apart
-     * @param presumed whether it runs as the member although no URL is confirmed
+     * @param copy whether it may be a copy. It then announces no other URL, and a force makes it a separate cluster
+     * @param moved whether it runs as the member although no URL is confirmed; see {@link Seat.Moved}
      */
-    record Run(List<URI> listed, List<URI> confirmed, boolean copy, boolean presumed) implements BootstrapStep {
+    record Run(List<URI> listed, List<URI> confirmed, boolean copy, boolean moved) implements BootstrapStep {
         Run(List<URI> listed, List<URI> confirmed) {
             this(listed, confirmed, false, false);
         }
@@ -57,7 +57,7 @@ sealed interface BootstrapStep {
             return new Run(listed, confirmed, true, false);
         }
 
-        Run asPresumed() {
+        Run asMoved() {
             return new Run(listed, confirmed, false, true);
         }
     }

@@ -5,8 +5,8 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.base.data.Identity;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
 import io.metastore.server.internal.net.peer.ClusterView;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerNetwork;
@@ -70,19 +70,20 @@ public final class ClusterPeers {
             Executor blocking,
             String threadPrefix,
             CompletableFuture<Void> caughtUp,
-            ExitWatch exits,
+            RunningDriver exits,
             JoinRequests joins)
             throws IOException {
         long self = seat.identity().memberId();
         MemberStore members = state.members();
-        HistoryKeeper history = exits.history();
+        HistoryDriver history = exits.history();
         PeerUrlFile file = PeerUrlFile.in(config.dataDir(), seat.identity());
         List<Member> stored = forced ? List.of() : file.members();
         // The flags of a forced cluster may still name the old one.
         List<Member> contacts =
                 new ArrayList<>(history.isForced() || !seat.former().isEmpty() ? List.of() : bootstrap.contacts());
         contacts.addAll(stored); // last, because they are newer than the flags
-        // A member that replays the log passes through earlier lists, whose members may run on as another cluster.
+        // If m3 joins m1 after m1 has dropped m2 by a force, m3 replays a list that has m2. It must not dial m2, which
+        // may run on as another cluster.
         boolean joining = exits.isJoining() && contacts.stream().anyMatch(contact -> contact.id() != self);
         BooleanSupplier listIsOwn = () -> caughtUp.isDone()
                 || !(joining
@@ -114,10 +115,9 @@ public final class ClusterPeers {
                 view);
         // A force that fails must leave the file as it is.
         file.update(contacts, members.removed(), file.former());
-        // The learners of an only voter would follow its copy, if that dialed them.
-        BooleanSupplier displaced = () -> caughtUp.isDone()
-                ? seat.isDisplacedIn(members.members())
-                : !seat.foreignUrls().isEmpty();
+        // A copy of the only voter m1 must not dial the learner m2, which would follow it.
+        BooleanSupplier displaced = () ->
+                caughtUp.isDone() ? seat.isDisplacedIn(members.members()) : seat.place() instanceof Seat.Displaced;
         for (Member contact : contacts) {
             if (contact.id() != self && !displaced.getAsBoolean()) {
                 network.suggest(contact.id(), PeerUrls.of(contact));
@@ -242,7 +242,7 @@ public final class ClusterPeers {
         private final BooleanSupplier alone;
         private final Supplier<List<Member>> possiblyNewer;
         private final long storedIndex;
-        private final ExitWatch exits;
+        private final RunningDriver exits;
         private final JoinRequests joins;
 
         View(
@@ -252,7 +252,7 @@ public final class ClusterPeers {
                 BooleanSupplier alone,
                 Supplier<List<Member>> possiblyNewer,
                 long storedIndex,
-                ExitWatch exits,
+                RunningDriver exits,
                 JoinRequests joins) {
             this.state = state;
             this.store = state.members();
@@ -331,7 +331,7 @@ public final class ClusterPeers {
         }
 
         @Override
-        public @Nullable ClusterIdentityClaim history() {
+        public @Nullable HistoryClaim history() {
             return exits.history().claim();
         }
 

@@ -9,8 +9,9 @@ import java.util.function.LongSupplier;
  * Detects that this member has lost its data. If no peer was reachable at start-up, such a member starts as new. It
  * must not vote once a peer reports that it has served before. Thread-safe.
  *
- * <p>A single initial member serves immediately, so it has data again, also after a restart. Its loss shows when the
- * report comes from a peer that is missing from its member list.
+ * <p>Suppose that m1 was the only initial member, and m2 was added later. If m1 loses its disk, it founds a new cluster
+ * and serves at once, so it has data again. Its loss shows when m2, which the new member list lacks, reports that m1
+ * has served.
  */
 public final class DataLossDetector {
 

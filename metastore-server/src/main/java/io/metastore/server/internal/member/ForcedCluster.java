@@ -30,7 +30,7 @@ public final class ForcedCluster {
     /**
      * Appends the change to the log, before Raft starts.
      *
-     * @param history the commands that give the new history its identity
+     * @param history the commands that give the new history its ID
      * @throws RaftStartException if its files are corrupt or empty
      */
     public static void force(
@@ -40,12 +40,13 @@ public final class ForcedCluster {
         boolean hasNewId = !Identity.read(data).equals(seat.identity());
         List<Command> commands = new ArrayList<>();
         if (hasNewId) {
-            // Without URLs, which a member that is about to be dropped may have.
+            // Without URLs at first. If m1 was removed and m2 has replaced it, m2 has those URLs until the next command
+            // drops it.
             commands.add(new Command.AddMember(seat.members().get(0).withPeerUrls(List.of()), 0));
         }
         commands.add(new Command.KeepOnlyMember(self));
-        if (!seat.forcedUrls().isEmpty()) {
-            commands.add(new Command.UpdateMember(self, Bootstrap.texts(seat.forcedUrls())));
+        if (seat.place() instanceof Seat.Forced forced) {
+            commands.add(new Command.UpdateMember(self, Bootstrap.texts(forced.newUrls())));
         }
         commands.addAll(history);
         byte[] entry = CommandCodec.encode(self, 0, commands);

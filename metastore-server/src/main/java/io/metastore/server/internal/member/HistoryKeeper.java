@@ -1,310 +1,222 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.api.log.History;
-import io.metastore.api.log.LevelRecord;
-import io.metastore.internal.concurrent.Completions;
-import io.metastore.internal.concurrent.GuardedWorker;
-import io.metastore.raft.RaftNode;
-import io.metastore.server.data.StartException;
-import io.metastore.server.internal.base.data.DataDirectory;
-import io.metastore.server.internal.base.data.Identity;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
-import io.metastore.server.internal.replication.Replica;
-import io.metastore.server.internal.replication.cluster.PeerStatus;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.cluster.Levels;
-import io.metastore.storage.cluster.Member;
-import io.metastore.storage.cluster.MemberStore;
-import io.metastore.storage.state.Command;
-import io.metastore.storage.state.StateMachine;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import java.io.IOException;
-import java.security.SecureRandom;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Gives the cluster's history a random identity through the log, and keeps this member's {@link ClusterIdentityClaim} and its
- * file in step with it. Thread-safe.
+ * Decides which {@link HistoryClaim} this member presents and stores, and which history ID it proposes. All I/O goes
+ * through the {@link Host}, so that a simulation can run it. {@link HistoryDriver} runs it in a server. Thread-safe.
  */
-public final class HistoryKeeper {
-    public static final Duration INTERVAL = Duration.ofMillis(100);
-    private static final Logger LOG = LoggerFactory.getLogger(HistoryKeeper.class);
-    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+class HistoryKeeper {
 
-    /** A new history has its identity in the first entry with commands. Only entries of failed elections precede it. */
-    private static final int SCANNED_ENTRIES = 64;
+    /** The member that the keeper runs in. Only {@link #write} may block. */
+    interface Host {
+        Applied applied();
 
-    private final HistoryFile file;
-    private final StateMachine state;
-    private final long self;
-    private final boolean founder;
+        /** Whether this member was added to a running cluster, and has not started in it. */
+        boolean isJoining();
 
-    /** The claim of this start, to which {@link #claim} returns if its log is truncated. */
-    private final @Nullable ClusterIdentityClaim initial;
+        long revision();
 
-    private final @Nullable History forced;
-    private volatile @Nullable ClusterIdentityClaim claim;
-    private volatile boolean caughtUp;
+        /** Not 0. */
+        long randomId();
 
-    /** The content of the file. Written under this object's lock. */
-    private volatile @Nullable ClusterIdentityClaim stored;
+        long epochSeconds();
 
-    /** Confined to the worker's jobs. */
-    private String loggedFailure = "";
+        /** Durably replaces the history file, or deletes it for null. */
+        void write(@Nullable HistoryClaim claim) throws IOException;
+    }
 
     /**
-     * Reads the claim, and changes no file. Must run before peers can connect.
+     * The applied level record.
      *
+     * @param history null until one is committed
+     * @param clusterAtLevel whether the cluster has feature level 4
+     * @param directoryAtLevel false if this member's profile says that its directory is below that level
+     */
+    record Applied(@Nullable History history, boolean clusterAtLevel, boolean directoryAtLevel) {}
+
+    /**
+     * The kind of this start.
+     *
+     * @param founder whether this is an initial member
+     * @param empty whether it has neither voted nor applied an entry
+     * @param directoryAtLevel whether its directory is marked with feature level 4
      * @param restored whether this is the first start after a restore
      * @param forces whether this start forces a new cluster, which begins a history of its own
      */
-    public HistoryKeeper(DataDirectory data, StateMachine state, Bootstrap bootstrap, boolean restored, boolean forces)
-            throws StartException {
-        this.file = new HistoryFile(data.history());
-        this.state = state;
-        this.self = bootstrap.identity().memberId();
-        this.founder = !bootstrap.founders().isEmpty();
-        boolean begins = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
-        // Below level 4 the file can be stale, because an older release may have run here.
-        boolean marked = data.isFounded() && Identity.levelOf(data) >= FeatureLevel.HISTORY_IDENTITY;
-        if (begins) {
-            initial = ClusterIdentityClaim.pending(0);
-        } else if (marked) {
-            initial = file.read();
-        } else {
-            initial = restored ? ClusterIdentityClaim.pending(state.store().currentRevision()) : null;
+    record Start(boolean founder, boolean empty, boolean directoryAtLevel, boolean restored, boolean forces) {
+
+        /** Below level 4 the history file can be stale, because a release that ignores it may have run here. */
+        boolean hasValidFile() {
+            return directoryAtLevel && !empty;
         }
-        stored = marked && !begins ? initial : null;
-        forced = forces && (marked || restored) ? successor() : null;
-        claim = forced == null ? initial : new ClusterIdentityClaim(forced, true);
+    }
+
+    private final Host host;
+    private final boolean founder;
+
+    /** The claim of this start, to which {@link #claim} returns if its log is truncated. */
+    private final @Nullable HistoryClaim initial;
+
+    private final @Nullable History forced;
+    private volatile @Nullable HistoryClaim claim;
+    private volatile boolean caughtUp;
+
+    /** The content of the file. Written under this object's lock. */
+    private volatile @Nullable HistoryClaim stored;
+
+    /** @param inFile the content of the history file; null unless {@link Start#hasValidFile} */
+    HistoryKeeper(Host host, Start start, @Nullable HistoryClaim inFile) {
+        this.host = host;
+        this.founder = start.founder;
+        if (start.empty) {
+            initial = HistoryClaim.pending(0);
+        } else if (start.directoryAtLevel) {
+            initial = inFile;
+        } else {
+            initial = start.restored ? HistoryClaim.pending(host.revision()) : null;
+        }
+        stored = inFile;
+        forced = start.forces && (start.directoryAtLevel || start.restored) ? successor() : null;
+        claim = forced == null ? initial : new HistoryClaim(forced, true);
     }
 
     private History successor() {
-        History known = levels().history().orElse(History.getDefaultInstance());
+        History known = Objects.requireNonNullElse(host.applied().history, History.getDefaultInstance());
         if (initial != null && initial.history().getGeneration() > known.getGeneration()) {
             known = initial.history();
         }
         // The time also exceeds the generation of an entry that is not applied yet.
-        return newHistory(Math.max(known.getGeneration() + 1, Instant.now().getEpochSecond()), 0).toBuilder()
-                .setForcedFrom(ClusterIdentityClaim.firstId(known))
+        return newHistory(Math.max(known.getGeneration() + 1, host.epochSeconds()), 0).toBuilder()
+                .setForcedFrom(HistoryClaim.firstId(known))
                 .build();
     }
 
     /** Null below feature level 4. */
-    public @Nullable ClusterIdentityClaim claim() {
+    @Nullable
+    HistoryClaim claim() {
         return claim;
     }
 
-    /** Whether this history began with a force. */
-    boolean isForced() {
-        ClusterIdentityClaim now = claim;
-        return now != null && now.history().getForcedFrom() != 0;
+    /** Whether this is an initial member whose log has no history ID yet. */
+    boolean isEmptyFounder() {
+        HistoryClaim now = claim;
+        return founder && now != null && now.isEmpty();
     }
 
-    /** Whether the state has not reached the force that began this history, so that it lists the members of the old cluster. */
-    boolean precedesForce() {
-        return precedesForce(state, claim);
-    }
-
-    static boolean precedesForce(StateMachine state, @Nullable ClusterIdentityClaim claim) {
-        long applied =
-                state.members().levels().history().map(History::getGeneration).orElse(0L);
-        return claim != null
-                && claim.history().getForcedFrom() != 0
-                && applied < claim.history().getGeneration();
-    }
-
-    /** Whether this is an initial member that has received nothing from its cluster. */
-    public boolean isEmptyFounder() {
-        ClusterIdentityClaim now = claim;
-        return founder
-                && now != null
-                && now.isEmpty()
-                && state.members().members().isEmpty();
-    }
-
-    /** Writes the file of a first start, or deletes a stale one. Call it before the directory is marked with level 4. */
-    public synchronized void store() throws IOException {
+    /** Writes the file of a first start, or deletes a stale one. */
+    synchronized void store() throws IOException {
         if (stored == null) {
-            file.write(initial);
+            host.write(initial);
             stored = initial;
         }
     }
 
-    /** The commands that give a forced cluster its own identity. */
-    public List<Command> forcingCommands() {
-        return forced == null ? List.of() : List.of(proposalOf(forced));
+    // Proposals
+
+    /** The history that the force of this start begins. */
+    Optional<History> forced() {
+        return Optional.ofNullable(forced);
     }
 
-    /** The commands to add to a member's first entries. The log decides between the proposals of several members. */
-    public List<Command> foundingCommands() {
-        MemberStore members = state.members();
-        ClusterIdentityClaim now = claim;
-        if (now == null || now.committed() || members.isJoining(self) || !lacksIdentity()) {
-            return List.of();
+    /** The history to propose in a member's first entries. If m1 and m2 each propose one, the first in the log wins. */
+    Optional<History> founding() {
+        HistoryClaim now = claim;
+        if (now == null || now.committed() || host.isJoining() || !lacksHistory()) {
+            return Optional.empty();
         }
         // No client has written yet, so a higher revision is that of a snapshot from a restored leader.
-        long revision = state.store().currentRevision();
+        long revision = host.revision();
         long restoredRevision = Math.max(now.history().getRestoredRevision(), revision > 1 ? revision : 0);
-        return List.of(proposalOf(newHistory(1, restoredRevision)));
+        return Optional.of(newHistory(1, restoredRevision));
     }
 
-    /** Stores the committed identity. Call it once the member has applied all committed entries, and before it serves. */
-    public void caughtUp(Replica replica) throws IOException {
-        caughtUp = true;
-        follow(replica);
+    /** Whether the cluster has risen to level 4 from data that has no history ID, so that this member must propose one. */
+    boolean mustPropose() {
+        return caughtUp && lacksHistory();
     }
 
-    /** Called periodically. Does not block; the worker does. */
-    public void tick(Replica replica, GuardedWorker worker) {
-        boolean settled = caughtUp ? Objects.equals(stored, committedClaim()) && !lacksIdentity() : !isPending();
-        if (!settled) {
-            worker.offer(() -> work(replica));
-        }
-    }
-
-    private void work(Replica replica) throws InterruptedException {
-        try {
-            follow(replica);
-            if (caughtUp && lacksIdentity()) {
-                propose(replica);
-            }
-        } catch (IOException | ExecutionException | RejectedExecutionException failure) {
-            if (!loggedFailure.equals(failure.toString())) {
-                loggedFailure = failure.toString();
-                LOG.warn("cannot store the history's identity yet reason={}", failure.getMessage());
-            }
-        } catch (IllegalStateException stopped) {
-            LOG.debug("the member is stopping", stopped);
-        }
-    }
-
-    private synchronized void follow(Replica replica) throws IOException {
-        if (caughtUp) {
-            adopt(committedClaim(), replica);
-            return;
-        }
-        ClusterIdentityClaim first = initial;
-        if (first == null || !isPending()) {
-            return;
-        }
-        if (!founder && first.history().getRestoredRevision() == 0) {
-            // An added member may replay the identity that its cluster had before it was forced. It is not a voter yet.
-            return;
-        }
-        Optional<History> applied = levels().history();
-        if (applied.isPresent()) {
-            adopt(new ClusterIdentityClaim(applied.get(), true), replica);
-        } else {
-            present(
-                    firstInLog(replica)
-                            .map(logged -> new ClusterIdentityClaim(logged, false))
-                            .orElse(first),
-                    replica);
-        }
-    }
-
-    private void adopt(@Nullable ClusterIdentityClaim next, Replica replica) throws IOException {
-        if (!Objects.equals(stored, next)) {
-            file.write(next);
-            stored = next;
-            if (next != null) {
-                LOG.info(
-                        "stored the history's identity history={}",
-                        Long.toHexString(next.history().getId()));
-            }
-        }
-        present(next, replica);
-    }
-
-    private void present(@Nullable ClusterIdentityClaim next, Replica replica) {
-        if (!Objects.equals(claim, next)) {
-            claim = next;
-            replica.peers().historyChanged();
-        }
-    }
-
-    /** After a crash, a peer that has stored the identity may have to elect this member, which has only logged it. */
-    private Optional<History> firstInLog(Replica replica) {
-        long applied = state.appliedIndex();
-        long last = Math.min(replica.raft().lastLogIndex(), applied + SCANNED_ENTRIES);
-        for (long index = applied + 1; index <= last; index++) {
-            Optional<History> found = replica.loggedCommands(index).stream()
-                    .filter(Command.MergeLevels.class::isInstance)
-                    .map(command -> ((Command.MergeLevels) command).levels())
-                    .filter(LevelRecord::hasHistory)
-                    .map(LevelRecord::getHistory)
-                    .findFirst();
-            if (found.isPresent()) {
-                return found;
-            }
-        }
-        return Optional.empty();
-    }
-
-    /** Gives an upgraded cluster its identity. Asks the peers first, because data below level 4 can lack one that they have. */
-    private void propose(Replica replica) throws ExecutionException, InterruptedException {
-        Levels known = levels();
-        List<Long> peers = state.members().members().stream()
-                .filter(member -> member.id() != self && member.hasStarted())
-                .map(Member::id)
-                .toList();
-        var reports = Completions.callAll(peers, peer -> PeerStatus.request(replica.peers(), peer, POLL_TIMEOUT));
-        for (Optional<PeerStatus.Report> report : reports.get().values()) {
-            known = report.map(PeerStatus.Report::levels).map(known::merge).orElse(known);
-        }
-        if (lacksIdentity()) {
-            Command command = known.history().isPresent()
-                    ? new Command.MergeLevels(known.toRecord())
-                    : proposalOf(newHistory(1, 0));
-            var unused = replica.proposer().submitTogether(List.of(command)).get();
-        }
-    }
-
-    /** A directory that admits an older release makes no claim, because that release would not maintain it. */
-    private @Nullable ClusterIdentityClaim committedClaim() {
-        Levels levels = levels();
-        boolean marked = levels.profile(self)
-                .filter(own -> own.getDirectoryLevel() < FeatureLevel.HISTORY_IDENTITY)
-                .isEmpty();
-        return levels.history()
-                .filter(history -> marked)
-                .map(history -> new ClusterIdentityClaim(history, true))
-                .orElse(null);
-    }
-
-    private boolean isPending() {
-        ClusterIdentityClaim now = claim;
-        return now != null && !now.committed();
-    }
-
-    private boolean lacksIdentity() {
-        Levels levels = levels();
-        return levels.history().isEmpty() && levels.level() >= FeatureLevel.HISTORY_IDENTITY;
-    }
-
-    private Levels levels() {
-        return state.members().levels();
-    }
-
-    private static Command proposalOf(History history) {
-        return new Command.MergeLevels(
-                LevelRecord.newBuilder().setHistory(history).build());
-    }
-
-    private static History newHistory(long generation, long restoredRevision) {
+    final History newHistory(long generation, long restoredRevision) {
         return History.newBuilder()
-                .setId(new SecureRandom().nextLong() | 1)
+                .setId(host.randomId())
                 .setGeneration(generation)
                 .setRestoredRevision(restoredRevision)
                 .build();
+    }
+
+    // Following the log
+
+    /** Call it once the member has applied all committed entries, and then {@link #follow} before it serves. */
+    void caughtUp() {
+        caughtUp = true;
+    }
+
+    /** Whether there is nothing to follow or propose. Does not block. */
+    boolean isSettled() {
+        return caughtUp ? Objects.equals(stored, committedClaim()) && !lacksHistory() : !isPending();
+    }
+
+    /**
+     * Updates the claim and the file. Returns whether the claim has changed.
+     *
+     * @param firstInLog finds the first history ID among the entries that are not applied yet
+     */
+    synchronized boolean follow(Supplier<Optional<History>> firstInLog) throws IOException {
+        if (caughtUp) {
+            return adopt(committedClaim());
+        }
+        HistoryClaim first = initial;
+        if (first == null || !isPending()) {
+            return false;
+        }
+        if (!founder && first.history().getRestoredRevision() == 0) {
+            // If m2 joins m1 after m1 was forced, it first replays the history ID from before the force. It can wait
+            // until it has caught up, because it is no voter yet.
+            return false;
+        }
+        History applied = host.applied().history;
+        if (applied != null) {
+            return adopt(new HistoryClaim(applied, true));
+        }
+        // If all members crash when m1 has stored the ID and m2 has only logged it, m1 may have to elect m2. It does so
+        // only if m2 presents that ID.
+        return present(
+                firstInLog.get().map(logged -> new HistoryClaim(logged, false)).orElse(first));
+    }
+
+    private boolean adopt(@Nullable HistoryClaim next) throws IOException {
+        if (!Objects.equals(stored, next)) {
+            host.write(next);
+            stored = next;
+        }
+        return present(next);
+    }
+
+    private boolean present(@Nullable HistoryClaim next) {
+        boolean changed = !Objects.equals(claim, next);
+        claim = next;
+        return changed;
+    }
+
+    /** A directory below level 4 makes no claim, because its next start would not trust the file. */
+    private @Nullable HistoryClaim committedClaim() {
+        Applied applied = host.applied();
+        return applied.history != null && applied.directoryAtLevel ? new HistoryClaim(applied.history, true) : null;
+    }
+
+    private boolean isPending() {
+        HistoryClaim now = claim;
+        return now != null && !now.committed();
+    }
+
+    private boolean lacksHistory() {
+        Applied applied = host.applied();
+        return applied.history == null && applied.clusterAtLevel;
     }
 }

@@ -1,6 +1,6 @@
 package io.metastore.server.internal.member;
 
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
@@ -32,7 +32,7 @@ record MemberReport(
         List<Member> members,
         List<Member> initial,
         List<Member> former,
-        @Nullable ClusterIdentityClaim history,
+        @Nullable HistoryClaim history,
         long appliedIndex,
         boolean automatic,
         boolean noData,
@@ -126,7 +126,7 @@ record MemberReport(
     }
 
     /** @param committed null if unknown */
-    boolean isOfHistory(long cluster, @Nullable ClusterIdentityClaim committed) {
+    boolean isOfHistory(long cluster, @Nullable HistoryClaim committed) {
         return clusterId == cluster
                 && (history == null
                         || committed == null
@@ -139,7 +139,7 @@ record MemberReport(
         private List<Member> members = List.of();
         private List<Member> initial = List.of();
         private List<Member> former = List.of();
-        private @Nullable ClusterIdentityClaim history;
+        private @Nullable HistoryClaim history;
         private long appliedIndex;
         private boolean automatic;
         private boolean noData;
@@ -173,7 +173,7 @@ record MemberReport(
             return this;
         }
 
-        Builder history(@Nullable ClusterIdentityClaim value) {
+        Builder history(@Nullable HistoryClaim value) {
             history = value != null && value.committed() ? value : null;
             return this;
         }

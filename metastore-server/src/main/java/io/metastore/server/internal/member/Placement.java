@@ -66,8 +66,8 @@ class Placement implements PollLoop.Rules {
     private volatile Witnesses witnesses = new Witnesses(List.of(), 0, Set.of(), new AtomicBoolean());
 
     /**
-     * The peers whose call proves that this server has the member's place. A lagging peer is none, because it may dial the URL
-     * that the member has left.
+     * The peers whose call proves that this server is at the member's place. Suppose that m1 has moved from A to B, and
+     * m2 has missed the update. Then m2 still dials A, where m1's old directory may run, so m2 is no witness.
      *
      * @param listed the member's URLs in the newest list of the latest poll
      * @param index the applied index of that list
@@ -104,7 +104,7 @@ class Placement implements PollLoop.Rules {
             if (forces) {
                 return isCopy(run, Map.of()) ? run.asCopy() : new Run(run.listed(), run.listed());
             }
-            return run.confirmed().isEmpty() ? run.asPresumed() : run;
+            return run.confirmed().isEmpty() ? run.asMoved() : run;
         }
         boolean alone = stored.members().stream().allMatch(member -> member.id() == self);
         return !forces && (alone || (!run.confirmed().isEmpty() && !claimsNewUrls(run))) ? run : poll(stored, "", now);
@@ -160,7 +160,7 @@ class Placement implements PollLoop.Rules {
         witnesses = witnessesOf(newest, responses);
         greetings = greetingsTo(newest, responses);
         if (!forces && run.confirmed().isEmpty() && showsRemoval(newest, responses)) {
-            // Without a mark, because a list does not say whether it lacks a member no longer or not yet.
+            // Without a mark: m2's list may lack m1 only because m2 has not applied its addition yet.
             return new Exit(StopMark.NONE, StopRules.REMOVED);
         }
         if (run.confirmed().isEmpty()
@@ -185,7 +185,7 @@ class Placement implements PollLoop.Rules {
                     now);
         }
         if (run.confirmed().isEmpty() && reached) {
-            return run.asPresumed();
+            return run.asMoved();
         }
         if (!run.confirmed().isEmpty() && othersAreAQuorum(newest, responses)) {
             return run.asCopy(); // with a quorum, only a member update gives a member other URLs
@@ -219,7 +219,10 @@ class Placement implements PollLoop.Rules {
         return list.voters().stream().allMatch(voter -> voter.id() == self);
     }
 
-    /** Whether a serving member of its cluster lacks this member, in a list that is newer than all that have it. */
+    /**
+     * Whether this member was removed. For m1 that holds if m2 serves at its own listed URL, and m2's list lacks m1 and
+     * is not older than any list that has m1.
+     */
     boolean showsRemoval(MemberReport newest, Map<URI, MemberReport> responses) {
         return responses.entrySet().stream()
                 .anyMatch(peer -> peer.getValue().serving()
@@ -231,7 +234,10 @@ class Placement implements PollLoop.Rules {
                                 peer.getValue().urlsOf(peer.getValue().id())));
     }
 
-    /** A peer without a list dials the URLs that it has stored. Its call says which one, and as of which entry. */
+    /**
+     * If m2 restarts with the memory engine, it has no list and dials m1 at the URL in its {@link PeerUrlFile}. It
+     * still counts, because its call names that URL, and the log index as of which it has stored it.
+     */
     private Witnesses witnessesOf(MemberReport newest, Map<URI, MemberReport> responses) {
         List<URI> listed = newest.urlsOf(self);
         Set<Long> peers = new HashSet<>();
@@ -245,8 +251,11 @@ class Placement implements PollLoop.Rules {
     }
 
     /**
-     * Members that all wait would never dial each other. A greeting has only a listed URL, so no peer can learn a copy's from it. A
-     * peer with a newer list gets none, because it may know that the dialed URL is outdated.
+     * If m1 and m2 both wait for a call that proves their place, neither would dial the other. So m1 sends m2 a
+     * handshake.
+     *
+     * <p>The handshake has only m1's listed URL, so m2 cannot learn a copy's from it. If m2 has a newer list it gets
+     * none, because m1 may be dialing a URL that m2 has left.
      */
     Map<URI, PeerHeaders> greetingsTo(MemberReport newest, Map<URI, MemberReport> responses) {
         List<URI> from = newest.urlsOf(self).stream().limit(1).toList();
@@ -285,7 +294,10 @@ class Placement implements PollLoop.Rules {
                         .toList());
     }
 
-    /** Whether the flags add URLs to the listed ones, as those of a member do that moves while its cluster has no quorum. */
+    /**
+     * Whether the flags add URLs to the listed ones. If m1 moves from A to B and m2 cannot commit the update without
+     * it, m1 advertises both.
+     */
     private boolean claimsNewUrls(Run run) {
         return !flagged.advertised.isEmpty()
                 && flagged.urls.stream().anyMatch(url -> !PeerUrls.overlap(List.of(url), run.listed()));
@@ -306,7 +318,7 @@ class Placement implements PollLoop.Rules {
         return running > voters.size() / 2;
     }
 
-    /** A server that withholds the polled URL is dialed by no peer. */
+    /** If m2 responds at B but does not claim B, no peer dials it there, so it does not count as running. */
     private boolean runsAs(Member member, URI polledUrl, MemberReport response) {
         return !response.waitsForPlace()
                 && stored.hasHistoryOf(response)
@@ -333,7 +345,10 @@ class Placement implements PollLoop.Rules {
                 .findFirst();
     }
 
-    /** Even a member without a leader may have later writes, or be one restart away from a quorum. */
+    /**
+     * Refuses to force m1 while m2 runs. Even without a leader, m2 may have later writes, or get a quorum when m3
+     * restarts.
+     */
     BootstrapStep guardForce(Run run, Collection<MemberReport> responses) {
         MemberReport own = stored.toBuilder()
                 .responder(stored.responder()

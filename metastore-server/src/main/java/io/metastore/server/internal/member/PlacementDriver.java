@@ -14,7 +14,7 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.StateMachine;
@@ -70,7 +70,7 @@ public final class PlacementDriver {
 
         boolean resumes =
                 data.isFounded() && data.hasLog() && Identity.read(data).equals(identity);
-        ClusterIdentityClaim claim = resumes ? HistoryFile.validIn(data) : null;
+        HistoryClaim claim = resumes ? HistoryFile.validIn(data) : null;
         this.members = resumes
                 ? storedMembers(state, claim, flags)
                 : decision.bootstrap().contacts();
@@ -95,8 +95,8 @@ public final class PlacementDriver {
     }
 
     /** A crash can leave either the state or the file with the newer URLs. The memory engine has only the file. */
-    private List<Member> storedMembers(StateMachine state, @Nullable ClusterIdentityClaim claim, BootstrapFlags flags) {
-        List<Member> applied = HistoryKeeper.precedesForce(state, claim)
+    private List<Member> storedMembers(StateMachine state, @Nullable HistoryClaim claim, BootstrapFlags flags) {
+        List<Member> applied = HistoryDriver.precedesForce(state, claim)
                 ? List.of()
                 : PeerUrlFile.withVotes(state.members().members());
         Map<Long, Member> known = new LinkedHashMap<>();
@@ -117,8 +117,8 @@ public final class PlacementDriver {
         if (members.stream().anyMatch(member -> member.id() != identity.memberId() && member.hasStarted())) {
             return urls;
         }
-        // A cluster of one polls nobody, because a former address can take seconds to time out. Its list often has the
-        // default.
+        // A cluster of one polls nobody, because a former address can take seconds to time out. So the default URL
+        // counts too, as does any listed URL at which this server listens.
         List<URI> known = union(urls, config.advertisePeerUrls());
         List<URI> local = members.stream()
                 .filter(member -> member.id() == identity.memberId())
@@ -176,14 +176,14 @@ public final class PlacementDriver {
             return seating.forced(run);
         }
         Seat seat = seating.resumed(run);
-        if (!seat.withheld().isEmpty()) {
+        if (seat.place() instanceof Seat.AtItsPlace place && !place.withheld().isEmpty()) {
             LOG.warn(
                     "peers will dial this member only at its listed URLs; if it has moved, run etcdctl member"
                             + " update listed={} unlisted={}",
                     run.listed(),
-                    seat.withheld());
+                    place.withheld());
         }
-        if (run.presumed()) {
+        if (run.moved()) {
             LOG.info("running as the member, although the flags name none of its peer URLs listed={}", run.listed());
         }
         return seat;

@@ -7,7 +7,7 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
@@ -77,14 +77,14 @@ class RelatedClusters {
     }
 
     /**
-     * Whether the member must wait for calls before it serves. The only member of a forced or restored cluster is ready at
-     * once, and may know nothing of the members that it has replaced.
+     * Whether the member must wait for calls before it serves. If m1 is the only member of a forced or restored
+     * cluster, it needs no election. It could serve before m2, which still runs the old cluster, has dialed it.
      *
      * @param hadPeers whether its cluster has removed a member
      * @param justRestored whether this is the first start after a restore
      */
     boolean listensFirst(MemberReport own, boolean hadPeers, boolean justRestored) {
-        ClusterIdentityClaim claim = own.history();
+        HistoryClaim claim = own.history();
         boolean forced = !former.isEmpty() || (claim != null && claim.history().getForcedFrom() != 0 && hadPeers);
         boolean restored = claim != null && claim.history().getRestoredRevision() != 0 && flags.automatic();
         return own.members().size() == 1 && (forced || restored || justRestored);
@@ -126,7 +126,7 @@ class RelatedClusters {
                                     ? CALL_INTERVAL
                                     : pauseAfter(last == null ? 0 : last.millis)));
         }
-        boolean introduces = !unlisted.isEmpty() && (hasInitialSeat(own) || outlived || !former.isEmpty());
+        boolean introduces = !unlisted.isEmpty() && (hasMemberAtInitialUrl(own) || outlived || !former.isEmpty());
         Set<URI> calling = callers.recent(now);
         if (!own.runsAtItsUrls() || (calling.isEmpty() && !introduces)) {
             return List.of();
@@ -136,7 +136,8 @@ class RelatedClusters {
         if (!introduces) {
             return List.of(Poll.of(contacts, ""));
         }
-        // They have no other way to learn of this cluster.
+        // If m1 has dropped m2 by a force and m2 has removed m1, m2 never dials m1. It learns of this cluster only from
+        // the URLs in the request.
         MembersRequest introduction = MembersRequest.newBuilder()
                 .addAllFromUrls(own.responder().peerUrls())
                 .build();
@@ -144,8 +145,9 @@ class RelatedClusters {
     }
 
     /**
-     * The member that has founded this automatic cluster alone needs no other to found it again. Unless it is known by a name,
-     * it listens only briefly first. The cluster's ID derives from its founders, so it shows whether there was only one.
+     * Suppose that m1 founded this automatic cluster alone, m2 joined, and m1 was removed. If m1 returns empty, it
+     * founds a second cluster unless m2 calls while it listens, which is brief unless m1 has a host name. The cluster
+     * ID derives from the initial members, so it shows m2 that m1 was the only one.
      */
     private List<URI> urlsOfSoleFounder(MemberReport own) {
         return urlsOf(ClusterPeers.union(former, flags.otherInitialMembers()).stream()
@@ -155,9 +157,12 @@ class RelatedClusters {
                 .toList());
     }
 
-    /** Whether this member has joined through an {@code --initial-cluster} that lacks it, and none of those members is left. */
+    /**
+     * Whether no initial member is left, as when m2 has joined with an {@code --initial-cluster} of only m1, and m1 was
+     * removed.
+     */
     boolean hasOutlivedInitialMembers(MemberReport own) {
-        return flags.automatic() && !flags.isInitialMember() && former.isEmpty() && !hasInitialSeat(own);
+        return flags.automatic() && !flags.isInitialMember() && former.isEmpty() && !hasMemberAtInitialUrl(own);
     }
 
     /** @param last the previous pause, or 0 */
@@ -263,12 +268,16 @@ class RelatedClusters {
         return sameFlags && stemsFromItsFlags(own) && stemsFromItsFlags(other);
     }
 
-    /** A copy that keeps its original's flags does not: it has been forced, or restored with another cluster ID. */
+    /**
+     * Whether {@code --initial-cluster} still describes the cluster: it has a member at one of those URLs, or has grown
+     * from those members. A copy of m1 that is forced or restored at another URL may still have m1 and m2 in that flag,
+     * but is neither.
+     */
     private static boolean stemsFromItsFlags(MemberReport cluster) {
-        ClusterIdentityClaim history = cluster.history();
+        HistoryClaim history = cluster.history();
         boolean joined = cluster.initial().stream()
                 .noneMatch(member -> member.name().equals(cluster.responder().name()));
-        return hasInitialSeat(cluster)
+        return hasMemberAtInitialUrl(cluster)
                 || (joined
                         && history != null
                         && history.history().getForcedFrom() == 0
@@ -276,15 +285,18 @@ class RelatedClusters {
     }
 
     private static boolean lists(MemberReport cluster, MemberReport server) {
-        // An operator may have added a member at an address where a test copy still runs. Only a serving member has all
-        // names.
+        // If m2 was added at an address where a test copy still runs, m1's list has the copy's URL. So a member counts
+        // only once it has started, which m1 knows for certain only when it serves.
         List<Member> members = cluster.members().stream()
                 .filter(member -> member.hasStarted() || !cluster.serving())
                 .toList();
         return PeerUrls.overlap(urlsOf(members), server.urls());
     }
 
-    /** The ID tells a former member from a test copy that reuses its address. */
+    /**
+     * If m1 has dropped m2 by a force, the server at m2's URL must also have m2's ID. Otherwise it is a test copy at a
+     * reused address.
+     */
     private static boolean hasDropped(MemberReport forced, MemberReport server) {
         return forced.dropped(server)
                 .filter(member -> PeerUrls.overlap(PeerUrls.of(member), server.urls()))
@@ -292,7 +304,7 @@ class RelatedClusters {
     }
 
     /** Whether the cluster has a member at a URL of the responder's {@code --initial-cluster}. */
-    private static boolean hasInitialSeat(MemberReport cluster) {
+    private static boolean hasMemberAtInitialUrl(MemberReport cluster) {
         return PeerUrls.overlap(urlsOf(cluster.members()), urlsOf(cluster.initial()));
     }
 

@@ -4,7 +4,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
@@ -63,7 +63,7 @@ class RunningMachine {
 
         /** Null below feature level 4. */
         @Nullable
-        ClusterIdentityClaim history();
+        HistoryClaim history();
 
         /** Whether this is an initial member that has received nothing from its cluster. */
         boolean isEmptyFounder();
@@ -90,10 +90,10 @@ class RunningMachine {
 
         void refuseWrites(RefuseWrites step);
 
-        /** The server at this URL has reported this member's removal, and speaks for its cluster. */
+        /** A member of this cluster and history, at this URL, has reported this member's removal. */
         void removedBy(URI url);
 
-        /** The same, but it does not speak for the cluster. */
+        /** The server at this URL has reported this member's removal, but is not of its cluster and history. */
         void ignoreRemovalBy(URI url);
 
         /** This member has data, and stays although a provisional cluster runs at the URLs of its voters. */
@@ -118,8 +118,8 @@ class RunningMachine {
     private volatile long nextDuplicateCheck;
     private volatile boolean keysInLog;
 
-    /** Whether a member that it has dropped by a force has reached this server at a listed URL that its flags lack. */
-    private volatile boolean reachedAtForeignUrl;
+    /** Set by {@link #dialed}. The server then reports its listed URLs as its own. */
+    private volatile boolean reachedByDroppedMember;
 
     RunningMachine(
             BootstrapFlags flags, Seat seat, StopRules rules, RelatedClusters related, Host host, LongSupplier clock) {
@@ -151,24 +151,27 @@ class RunningMachine {
     MembersResponse respond() {
         MemberReport report = describe(host.members());
         if (!hasReached(State.CAUGHT_UP) && !hasData()) {
-            // No cluster should give way to this member. The member itself gives way only once it knows all writes.
+            // If m1 has no key so far, m2's cluster must not give way to it. Only this response says so: m1 itself
+            // gives way only once it has caught up, because its cluster may have keys.
             report = report.toBuilder().provisional(true).build();
         }
         return PeerResponses.write(report);
     }
 
-    /** The peer URLs that a handshake announces beside {@link Seat#announced}, given those of the applied member list. */
+    /**
+     * The peer URLs that a handshake announces beside {@link Seat#announced}, given those of the applied member list.
+     * The server may claim the listed ones once it has met a leader, because a leader dials no copy.
+     */
     List<URI> furtherUrls(List<URI> listed) {
         return ClusterPeers.union(
-                hasReached(State.CATCHING_UP)
-                        ? listed
-                        : List.of(), // only the member itself meets a leader, which dials no copy
-                hasReached(State.CAUGHT_UP) ? List.of() : seat.presumed());
+                hasReached(State.CATCHING_UP) ? listed : List.of(),
+                hasReached(State.CAUGHT_UP) ? List.of() : seat.listedIfMoved());
     }
 
     private MemberReport describe(List<Member> members) {
-        List<URI> urls =
-                reachedAtForeignUrl && seat.isDisplacedIn(members) ? seat.foreignUrls() : seat.claimedUrls(members);
+        List<URI> urls = reachedByDroppedMember && seat.isDisplacedIn(members)
+                ? seat.displacedFrom()
+                : seat.claimedUrls(members);
         MemberReport report = flags.describe(seat.identity().memberId(), urls)
                 .cluster(seat.identity().clusterId())
                 .members(members)
@@ -199,15 +202,18 @@ class RunningMachine {
     }
 
     /**
-     * Sees each handshake. A forced member that could not prove its place passes for a copy, which is related to no cluster. The
-     * call of a dropped member proves it, so that the two histories do not both accept writes. Does not block.
+     * Sees each handshake. Does not block.
+     *
+     * <p>Suppose that m1 is listed at A, and is forced with flags that do not name A. It passes for a copy, which is
+     * related to no cluster. If m2, which the force has dropped, then reaches it by dialing A, it is no copy. It must
+     * compare itself with m2's cluster, or both would accept writes.
      */
     void dialed(PeerHeaders caller) {
         if (caller.clusterId() == seat.identity().clusterId()
                 && caller.to() == seat.identity().memberId()
-                && caller.hasDialed(seat.foreignUrls())
+                && caller.hasDialed(seat.displacedFrom())
                 && seat.former().stream().anyMatch(member -> member.id() == caller.from())) {
-            reachedAtForeignUrl = true;
+            reachedByDroppedMember = true;
         }
     }
 
@@ -284,7 +290,7 @@ class RunningMachine {
 
     private void checkDuplicate() throws InterruptedException {
         nextDuplicateCheck = clock.getAsLong() + DUPLICATE_INTERVAL;
-        Map<URI, MemberReport> reports = ask(ClusterPeers.union(seat.announced(), seat.presumed()));
+        Map<URI, MemberReport> reports = ask(ClusterPeers.union(seat.announced(), seat.listedIfMoved()));
         if (!hasReached(State.CAUGHT_UP)) { // otherwise the response may be its own
             reports.forEach((url, report) ->
                     rules.duplicated(describe(host.members()), url, report).ifPresent(host::exit));
@@ -297,7 +303,8 @@ class RunningMachine {
                 host.peersWithOtherHistory().stream().filter(voters::contains).toList();
         Optional<Exit> exit = rules.outvoted(host.history(), voters.size(), others);
         MemberReport own = describe(knownMembers());
-        // Without a committed history, this member could not show the other cluster that it must give way.
+        // If m2 and m3 have founded an empty cluster, m1 stays with its data and they give way. They do so only if m1
+        // can show them a committed history.
         if (exit.isPresent() && hasData() && own.history() != null) {
             Map<URI, MemberReport> reports = ask(
                     others.stream().flatMap(voter -> own.urlsOf(voter).stream()).toList());
@@ -318,7 +325,7 @@ class RunningMachine {
 
     /** A member that has no history yet loses nothing by waiting until it has caught up. */
     private boolean isComparisonDue() {
-        ClusterIdentityClaim history = host.history();
+        HistoryClaim history = host.history();
         return (hasReached(State.CAUGHT_UP) || (history != null && history.committed()))
                 && related.hasSuspects(knownMembers(), clock.getAsLong());
     }

@@ -22,21 +22,15 @@ record Seating(BootstrapFlags flags, Placement.Flagged flagged, MemberReport sto
 
     Seat resumed(Run run) {
         Identity identity = new Identity(stored.clusterId(), stored.id());
-        if (run.presumed()) {
-            // Peers refuse a lagging caller that announces no listed URL, and can dial a moved one only at its own.
+        if (run.moved()) {
+            // If m1 is listed at A and runs at B, it announces both. Without A, m2 would refuse it as a copy while it
+            // lags. Without B, m2 could not dial it.
             List<URI> own = flags.checks() ? flagged.advertised() : union(flagged.listening(), flagged.advertised());
             List<URI> announced = orFallback(own.isEmpty() ? run.listed() : own);
-            return new Seat(
-                    identity,
-                    stored.members(),
-                    announced,
-                    List.of(),
-                    run.listed(),
-                    List.of(),
-                    List.of(),
-                    stored.former());
+            Seat.Place place = run.listed().isEmpty() ? new Seat.AtItsPlace(List.of()) : new Seat.Moved(run.listed());
+            return new Seat(identity, stored.members(), announced, place, stored.former());
         }
-        // A clone can share one of several URLs with its original. Its peers would dial any other that it announces.
+        // If m1 is listed at A and B, a clone may advertise A and C. It announces only A, or m2 would dial it at C.
         boolean onlyListed =
                 !run.confirmed().isEmpty() && (run.copy() || !run.confirmed().containsAll(run.listed()));
         List<URI> own = onlyListed ? run.confirmed() : ownUrls(run);
@@ -49,15 +43,8 @@ record Seating(BootstrapFlags flags, Placement.Flagged flagged, MemberReport sto
         List<URI> withheld = flagged.advertised().stream()
                 .filter(url -> !PeerUrls.overlap(List.of(url), announced))
                 .toList();
-        return new Seat(
-                identity,
-                stored.members(),
-                announced,
-                withheld,
-                List.of(),
-                foreignUrls(run),
-                List.of(),
-                stored.former());
+        Seat.Place place = runsElsewhere(run) ? new Seat.Displaced(run.listed()) : new Seat.AtItsPlace(withheld);
+        return new Seat(identity, stored.members(), announced, place, stored.former());
     }
 
     Seat forced(Run run) {
@@ -66,22 +53,18 @@ record Seating(BootstrapFlags flags, Placement.Flagged flagged, MemberReport sto
                 || (removed
                         && !flagged.advertised().isEmpty()
                         && run.confirmed().isEmpty());
-        // A copy takes its own URLs. Otherwise the members that join it would dial the original.
-        boolean moves =
-                removed || (!foreignUrls(run).isEmpty() && !flagged.advertised().isEmpty());
         Identity identity = new Identity(stored.clusterId(), removed ? successorId() : stored.id());
         List<URI> announced = ownUrls(run);
         Member self =
                 new Member(identity.memberId(), flags.self().name(), Bootstrap.texts(announced), List.of(), false);
-        return new Seat(
-                identity,
-                List.of(self),
-                announced,
-                List.of(),
-                List.of(),
-                moves || !flags.checks() ? List.of() : foreignUrls(run),
-                moves ? announced : List.of(),
-                formerAfterForce(copy));
+        return new Seat(identity, List.of(self), announced, placeAfterForce(run, announced), formerAfterForce(copy));
+    }
+
+    private Seat.Place placeAfterForce(Run run, List<URI> announced) {
+        if (removed || (runsElsewhere(run) && !flagged.advertised().isEmpty())) {
+            return new Seat.Forced(announced);
+        }
+        return runsElsewhere(run) && flags.checks() ? new Seat.Displaced(run.listed()) : new Seat.AtItsPlace(List.of());
     }
 
     private List<URI> ownUrls(Run run) {
@@ -92,8 +75,8 @@ record Seating(BootstrapFlags flags, Placement.Flagged flagged, MemberReport sto
         return urls.isEmpty() ? flagged.fallback() : urls;
     }
 
-    private static List<URI> foreignUrls(Run run) {
-        return run.confirmed().isEmpty() ? run.listed() : List.of();
+    private static boolean runsElsewhere(Run run) {
+        return run.confirmed().isEmpty() && !run.listed().isEmpty();
     }
 
     /** A copy must never call the members of its original, so it keeps no URLs for them. */

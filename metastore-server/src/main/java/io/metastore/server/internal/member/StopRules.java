@@ -2,7 +2,7 @@ package io.metastore.server.internal.member;
 
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +14,9 @@ class StopRules {
     static final String REMOVED = "the member has been permanently removed from the cluster";
 
     /**
-     * Whether a server that has reported this member's removal speaks for its cluster: it runs at a URL in this member's list,
-     * and has the same history. A forced member may report the removals of its force, and any server can be dialed by mistake.
+     * Whether to believe a server that has reported this member's removal. It must run at a URL in this member's list,
+     * because any server can be dialed by mistake. It must also have the same history: if m2 was forced, it has dropped
+     * m1, but m1 is still a member of the old cluster.
      *
      * @param own this member's description
      * @param reporter the response from that URL
@@ -73,7 +74,7 @@ class StopRules {
     }
 
     /** @param others the voters at whose URLs a server with another history runs */
-    Optional<Exit> outvoted(@Nullable ClusterIdentityClaim own, int voters, List<Long> others) {
+    Optional<Exit> outvoted(@Nullable HistoryClaim own, int voters, List<Long> others) {
         return others.isEmpty() || voters - others.size() > voters / 2
                 ? Optional.empty()
                 : Optional.of(Exit.mismatch(
@@ -86,7 +87,10 @@ class StopRules {
                                 + " have another, so they were started empty, restored or forced without it"));
     }
 
-    /** Those of the voters with another history that will not give way. A voter that no longer responds, or that waits to join, may have done so. */
+    /**
+     * The voters with another history that will not give way. For m1, m2 counts if it responds and its cluster is not
+     * provisional. If m2 is silent or waits to join, it may have given way already.
+     */
     List<Long> established(List<Long> others, MemberReport own, Map<URI, MemberReport> reports) {
         return others.stream()
                 .filter(voter -> own.urlsOf(voter).isEmpty()

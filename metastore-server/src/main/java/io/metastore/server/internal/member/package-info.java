@@ -6,9 +6,10 @@
  *   <li>Founding and joining: {@code BootstrapMachine} decides and {@code BootstrapDriver} acts. On the leader, {@code
  *       JoinRule} decides and {@code JoinRequests} acts.
  *   <li>Members and copies: {@code Placement} and {@code Seating} decide, and {@code PlacementDriver} acts.
- *   <li>Forcing a new cluster: {@code ForcedCluster}. {@code HistoryKeeper} gives each history its ID.
+ *   <li>Forcing a new cluster: {@code ForcedCluster}.
+ *   <li>History IDs: {@code HistoryKeeper} decides and {@code HistoryDriver} acts.
  *   <li>Exiting and refusing writes: {@code RunningMachine} decides with {@code StopRules} and {@code RelatedClusters}, and
- *       {@code ExitWatch} acts.
+ *       {@code RunningDriver} acts.
  * </ul>
  *
  * <p>The rules see every server as a {@code MemberReport}. {@code PeerResponses} converts it to and from the wire.

@@ -8,6 +8,7 @@ import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.Handshake;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.replication.MembershipOrder;
@@ -31,6 +32,7 @@ enum PlantedFault {
     LOST_MARK_IS_FINAL("does not heal"),
     /** {@link SimulatedRaft} applies this one. */
     DEAD_LEARNER_KEEPS_ITS_PLACE("does not heal"),
+    HISTORY_IS_NOT_STORED("serves before it has stored its history"),
 
     // Two clusters
     SECOND_CLUSTER_IS_IGNORED("began to serve beside another"),
@@ -180,6 +182,18 @@ enum PlantedFault {
             @Override
             BootstrapStep guardForce(Run run, Collection<MemberReport> responses) {
                 return fault == FORCE_IGNORES_RUNNING_MEMBERS ? run : super.guardForce(run, responses);
+            }
+        };
+    }
+
+    HistoryKeeper historyKeeper(HistoryKeeper.Host host, HistoryKeeper.Start start, HistoryClaim inFile) {
+        PlantedFault fault = this;
+        return new HistoryKeeper(host, start, inFile) {
+            @Override
+            void caughtUp() {
+                if (fault != HISTORY_IS_NOT_STORED) {
+                    super.caughtUp();
+                }
             }
         };
     }

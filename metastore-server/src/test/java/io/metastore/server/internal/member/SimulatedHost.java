@@ -4,7 +4,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Connects the real {@link RunningMachine} of a pod to the simulation, as {@link ExitWatch} does in a server. */
+/** Connects the real {@link RunningMachine} of a pod to the simulation, as {@link RunningDriver} does in a server. */
 final class SimulatedHost implements RunningMachine.Host {
     private final SimulatedPods world;
     private final SimulatedPod pod;
@@ -38,13 +38,13 @@ final class SimulatedHost implements RunningMachine.Host {
     }
 
     @Override
-    public ClusterIdentityClaim history() {
-        return pod.volume.log == null ? ClusterIdentityClaim.pending(0) : pod.volume.log.claim();
+    public HistoryClaim history() {
+        return pod.process.history.keeper.claim();
     }
 
     @Override
     public boolean isEmptyFounder() {
-        return pod.volume.log == null && !pod.volume.bootstrap.founders().isEmpty();
+        return pod.process.history.keeper.isEmptyFounder() && members().isEmpty();
     }
 
     @Override

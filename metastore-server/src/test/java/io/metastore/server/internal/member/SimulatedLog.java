@@ -1,7 +1,6 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.api.log.History;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
 import io.metastore.storage.cluster.Member;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -16,7 +15,7 @@ import java.util.Set;
  * @param writes the IDs of the acknowledged writes
  */
 record SimulatedLog(
-        ClusterIdentityClaim claim,
+        History history,
         long index,
         List<Member> members,
         Set<Long> removed,
@@ -24,18 +23,12 @@ record SimulatedLog(
         Set<Long> writes,
         boolean alarmed) {
 
-    static SimulatedLog first(long historyId, List<Member> members, Set<Long> restored) {
-        History history = History.newBuilder()
-                .setId(historyId)
-                .setGeneration(1)
-                .setRestoredRevision(restored.size())
-                .build();
-        return new SimulatedLog(
-                new ClusterIdentityClaim(history, true), 1, members, Set.of(), List.of(), restored, false);
+    static SimulatedLog first(History history, List<Member> members, Set<Long> restored) {
+        return new SimulatedLog(history, 1, members, Set.of(), List.of(), restored, false);
     }
 
     long historyId() {
-        return claim.history().getId();
+        return history.getId();
     }
 
     Optional<Member> find(long id) {
@@ -50,34 +43,28 @@ record SimulatedLog(
     }
 
     SimulatedLog write(long id) {
-        return new SimulatedLog(claim, index + 1, members, removed, dropped, with(writes, id), alarmed);
+        return new SimulatedLog(history, index + 1, members, removed, dropped, with(writes, id), alarmed);
     }
 
     SimulatedLog alarm(boolean active) {
-        return new SimulatedLog(claim, index + 1, members, removed, dropped, writes, active);
+        return new SimulatedLog(history, index + 1, members, removed, dropped, writes, active);
     }
 
     SimulatedLog put(Member member) {
         List<Member> next = new ArrayList<>(without(member.id()));
         next.add(member);
-        return new SimulatedLog(claim, index + 1, next, removed, dropped, writes, alarmed);
+        return new SimulatedLog(history, index + 1, next, removed, dropped, writes, alarmed);
     }
 
     SimulatedLog remove(long id) {
-        return new SimulatedLog(claim, index + 1, without(id), with(removed, id), dropped, writes, alarmed);
+        return new SimulatedLog(history, index + 1, without(id), with(removed, id), dropped, writes, alarmed);
     }
 
-    SimulatedLog force(Member survivor, long historyId) {
+    SimulatedLog force(Member survivor, History next) {
         List<Member> others = without(survivor.id());
         Set<Long> gone = new HashSet<>(removed);
         others.forEach(member -> gone.add(member.id()));
-        History history = History.newBuilder()
-                .setId(historyId)
-                .setGeneration(historyId)
-                .setForcedFrom(ClusterIdentityClaim.firstId(claim.history()))
-                .build();
-        return new SimulatedLog(
-                new ClusterIdentityClaim(history, true), index + 1, List.of(survivor), gone, others, writes, alarmed);
+        return new SimulatedLog(next, index + 1, List.of(survivor), gone, others, writes, alarmed);
     }
 
     private List<Member> without(long id) {

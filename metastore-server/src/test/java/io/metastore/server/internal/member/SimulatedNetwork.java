@@ -4,9 +4,9 @@ import io.grpc.Status;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.Handshake;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
@@ -258,8 +258,8 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public ClusterIdentityClaim history() {
-            return pod.volume.log == null ? ClusterIdentityClaim.pending(0) : pod.volume.log.claim();
+        public HistoryClaim history() {
+            return pod.process.history.keeper.claim();
         }
 
         @Override

@@ -1,7 +1,9 @@
 package io.metastore.server.internal.member;
 
+import io.metastore.api.log.History;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.Command;
 import java.util.ArrayList;
@@ -85,14 +87,19 @@ final class SimulatedOperator {
         world.rounds(random.nextInt(3));
     }
 
-    /** Gives the pods the same data, as a restore does. */
+    /** Gives the pods the same data, as a restore and a first start do. */
     private void preload(List<SimulatedPod> targets, int size, String token) {
-        long history = world.newId();
+        History history = History.newBuilder()
+                .setId(world.newId())
+                .setGeneration(1)
+                .setRestoredRevision(1)
+                .build();
         for (SimulatedPod pod : targets) {
             Bootstrap bootstrap = Bootstrap.forNewCluster(pod.initialCluster(size, token), List.of(pod.url));
             replaceVolume(pod, new Volume());
             pod.volume.identity = bootstrap.identity();
-            pod.volume.log = SimulatedLog.first(history, bootstrap.founders(), Set.of(history));
+            pod.volume.log = SimulatedLog.first(history, bootstrap.founders(), Set.of(history.getId()));
+            pod.volume.historyFile = new HistoryClaim(history, true);
             pod.volume.served = true;
         }
     }

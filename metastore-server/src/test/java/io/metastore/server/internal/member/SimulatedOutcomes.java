@@ -3,6 +3,7 @@ package io.metastore.server.internal.member;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.storage.cluster.Member;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -46,6 +47,8 @@ final class SimulatedOutcomes {
     }
 
     void checkStartOfService(SimulatedPod pod) {
+        HistoryClaim committed = new HistoryClaim(pod.volume.log.history(), true);
+        world.require(committed.equals(pod.volume.historyFile), pod, "serves before it has stored its history");
         boolean clusterServes =
                 world.pods.stream().anyMatch(peer -> peer.serves() && peer.process.leader == pod.process.leader);
         for (SimulatedPod other : clusterServes ? List.<SimulatedPod>of() : world.pods) {
@@ -161,12 +164,12 @@ final class SimulatedOutcomes {
                 && isReached(pod)
                 && isReached(other)
                 && (pod.lists(other)
-                        || (hasInitialSeat(pod)
-                                && hasInitialSeat(other)
+                        || (hasMemberAtInitialUrl(pod)
+                                && hasMemberAtInitialUrl(other)
                                 && other.ordinal < pod.process.flags.initial().size()));
     }
 
-    private static boolean hasInitialSeat(SimulatedPod pod) {
+    private static boolean hasMemberAtInitialUrl(SimulatedPod pod) {
         return pod.listedNamespace.equals(pod.namespace)
                 && pod.volume.members().stream().anyMatch(member -> pod.process.flags.initial().stream()
                         .anyMatch(initial -> BootstrapFlags.overlap(initial, member)));

@@ -4,6 +4,7 @@ import io.metastore.server.config.InitialCluster;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.net.peer.Handshake;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -35,6 +36,9 @@ final class SimulatedPod {
         /** Its peers until then. */
         Bootstrap bootstrap;
 
+        /** Null until the member has stored a history ID. */
+        HistoryClaim historyFile;
+
         StopMark mark = StopMark.NONE;
         List<Member> former = List.of();
         boolean served;
@@ -48,6 +52,7 @@ final class SimulatedPod {
             Volume copy = new Volume();
             copy.identity = identity;
             copy.log = log;
+            copy.historyFile = historyFile;
             copy.bootstrap = bootstrap;
             copy.mark = mark;
             copy.former = former;
@@ -88,6 +93,7 @@ final class SimulatedPod {
 
         Handshake handshake;
         Seat seat;
+        SimulatedHistory history;
         SimulatedHost host;
         RunningMachine machine;
         /** The steps of the machine that are not carried out yet. */
@@ -203,7 +209,7 @@ final class SimulatedPod {
                 .members(PeerUrlFile.withVotes(volume.members()))
                 .former(volume.former)
                 .appliedIndex(applied() == null ? 0 : applied().index())
-                .history(volume.log == null ? null : volume.log.claim())
+                .history(volume.historyFile)
                 .build();
     }
 

@@ -15,11 +15,12 @@ import java.util.Random;
 import java.util.function.Supplier;
 
 /**
- * Starts and stops pods by the real {@link BootstrapMachine}, {@link Placement}, {@link Seating} and {@link RunningMachine}, and checks
- * the {@link SimulatedOutcomes} in every round. {@link SimulatedNetwork} connects them, and {@link SimulatedRaft} replicates.
+ * Starts and stops pods by the real {@link BootstrapMachine}, {@link Placement}, {@link Seating}, {@link HistoryKeeper}
+ * and {@link RunningMachine}, and checks the {@link SimulatedOutcomes} in every round. {@link SimulatedNetwork}
+ * connects them, and {@link SimulatedRaft} replicates.
  *
- * <p>No member gets an older copy of its own volume, a promotion takes effect at once, and every caller arrives before a
- * member serves. {@code OldCopyTest}, {@code LostVolumesTest} and {@code OneHistoryTest} cover those.
+ * <p>No member gets an older copy of its own volume, a promotion takes effect at once, and every caller arrives before
+ * a member serves. {@code OldCopyTest}, {@code LostVolumesTest} and {@code OneHistoryTest} cover those.
  */
 final class SimulatedPods {
     static final long ROUND_MILLIS = 4_000;
@@ -140,7 +141,7 @@ final class SimulatedPods {
         Optional<MemberReport> cluster = PeerResponses.read(network.ask(pod, poll)).values().stream()
                 .filter(peer -> !peer.members().isEmpty())
                 .findFirst();
-        Optional<Member> listed = cluster.flatMap(flags::seatIn);
+        Optional<Member> listed = cluster.flatMap(flags::memberAtOwnUrls);
         if (listed.filter(Bootstrap::hasRun).isPresent()) {
             return new Exit(StopMark.NONE, StopRules.dataIsGone(listed.get().id()));
         }
@@ -164,7 +165,8 @@ final class SimulatedPods {
         Seating seating = new Seating(pod.process.flags, pod.flagged(), stored, removed);
         Run run = step instanceof Run placed ? placed : new Run(stored.urlsOf(pod.id()), stored.urlsOf(pod.id()));
         pod.process.seat = pod.process.forces ? seating.forced(run) : seating.resumed(run);
-        pod.process.displaced = !pod.process.seat.foreignUrls().isEmpty();
+        pod.process.displaced = pod.process.seat.place() instanceof Seat.Displaced;
+        pod.process.history = new SimulatedHistory(this, pod);
         if (pod.process.forces) {
             force(pod);
         }
@@ -224,10 +226,11 @@ final class SimulatedPods {
         Member seated = pod.process.seat.members().get(0);
         Member survivor = volume.log
                 .find(pod.id())
-                .filter(listed -> pod.process.seat.forcedUrls().isEmpty())
+                .filter(listed -> !(pod.process.seat.place() instanceof Seat.Forced))
                 .map(listed -> seated.withPeerUrls(listed.peerUrls()))
                 .orElse(seated);
-        volume.log = volume.log.force(survivor, newId());
+        volume.log =
+                volume.log.force(survivor, pod.process.history.keeper.forced().orElseThrow());
         volume.mark = StopMark.NONE;
         volume.toldOfRemoval = false;
         volume.served = true;

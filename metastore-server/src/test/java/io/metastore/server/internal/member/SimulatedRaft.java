@@ -66,7 +66,9 @@ final class SimulatedRaft {
             return false;
         }
         followers.forEach(follower -> follower.process.leader = pod);
-        SimulatedLog current = log == null ? SimulatedLog.first(world.newId(), voters, Set.of()) : log;
+        SimulatedLog current = log == null
+                ? SimulatedLog.first(pod.process.history.keeper.founding().orElseThrow(), voters, Set.of())
+                : log;
         followers.stream()
                 .filter(follower -> follower.volume.log == null)
                 .forEach(joiner -> world.network.replayOldList(joiner, current));
@@ -114,6 +116,7 @@ final class SimulatedRaft {
                 forgetOutdatedUrls(pod, log);
                 pod.volume.log = log;
                 pod.process.replayed = true;
+                pod.process.history.replicated();
                 pod.process.displaced = pod.process.seat.isDisplacedIn(log.members());
             }
         }

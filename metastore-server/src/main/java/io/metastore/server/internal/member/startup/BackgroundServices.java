@@ -131,7 +131,7 @@ record BackgroundServices(
                         config.requestTimeout(),
                         config.heartbeatInterval(),
                         InstantSource.system(),
-                        seat.foreignUrls()));
+                        seat.displacedFrom()));
         replica.applier().membershipOrder().checkWith(membership.rule());
         if (config.promoteWhenReady()) {
             SelfPromotion promotion = new SelfPromotion(replica.memberId(), state.members(), membership::promote);

@@ -6,7 +6,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.auth.SimpleTokens;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.member.Bootstrap;
-import io.metastore.server.internal.member.HistoryKeeper;
+import io.metastore.server.internal.member.HistoryDriver;
 import io.metastore.server.internal.member.MemberAttributesPublisher;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.cluster.Member;
@@ -94,7 +94,7 @@ final class CaughtUp {
     /** Commits the initial members of a new cluster, and then this member's attributes and profile. */
     private void enterMemberList() throws StartException, ExecutionException, InterruptedException {
         Identified identified = prepared.identified();
-        HistoryKeeper history = identified.history();
+        HistoryDriver history = identified.history();
         publisher().bootstrap(identified.cluster().effective().founders(), history.foundingCommands());
         List<Command> profile = new ArrayList<>(prepared.levels().admit());
         profile.addAll(history.foundingCommands()); // after the profile, which sets the level that they need

@@ -9,10 +9,10 @@ import io.metastore.server.internal.features.etcdimport.ImportQuorum;
 import io.metastore.server.internal.member.Bootstrap;
 import io.metastore.server.internal.member.BootstrapDriver;
 import io.metastore.server.internal.member.ClusterPeers;
-import io.metastore.server.internal.member.ExitWatch;
-import io.metastore.server.internal.member.HistoryKeeper;
+import io.metastore.server.internal.member.HistoryDriver;
 import io.metastore.server.internal.member.JoinRequests;
 import io.metastore.server.internal.member.PlacementDriver;
+import io.metastore.server.internal.member.RunningDriver;
 import io.metastore.server.internal.member.Seat;
 import io.metastore.server.internal.net.peer.PeerNetwork;
 import io.metastore.server.internal.replication.ProposalService;
@@ -55,7 +55,7 @@ final class Identified {
 
     private final Opened opened;
     private final Cluster cluster;
-    private final ExitWatch exits;
+    private final RunningDriver exits;
     private final JoinRequests joins;
     private final PeerNetwork network;
     private final PeerHashes hashes;
@@ -63,7 +63,7 @@ final class Identified {
     private Identified(
             Opened opened,
             Cluster cluster,
-            ExitWatch exits,
+            RunningDriver exits,
             JoinRequests joins,
             PeerNetwork network,
             PeerHashes hashes) {
@@ -85,7 +85,7 @@ final class Identified {
         if (cluster.isAlone(state)) {
             locked.listeners().clients().listen();
         }
-        ExitWatch exits = watchExits(locked, cluster, state);
+        RunningDriver exits = watchExits(locked, cluster, state);
         JoinRequests joins = new JoinRequests(context.config());
         PeerNetwork network = listenToPeers(locked, cluster, state, exits, joins);
         PeerHashes hashes = new PeerHashes(
@@ -123,10 +123,10 @@ final class Identified {
         return new Cluster(hasMemberList ? bootstrap : bootstrap.withOthers(config), seat, decision.forced());
     }
 
-    private static ExitWatch watchExits(Locked locked, Cluster cluster, StateMachine state)
+    private static RunningDriver watchExits(Locked locked, Cluster cluster, StateMachine state)
             throws StartException, IOException {
         StartContext context = locked.context();
-        ExitWatch exits = locked.driver()
+        RunningDriver exits = locked.driver()
                 .watch(state, cluster.effective(), cluster.seat(), LevelServices.isRestored(state), cluster.forced());
         var unused = exits.exit().thenAccept(context.exit()::complete);
         var unusedRemoval = exits.removal().thenRun(context::removed);
@@ -134,7 +134,7 @@ final class Identified {
     }
 
     private static PeerNetwork listenToPeers(
-            Locked locked, Cluster cluster, StateMachine state, ExitWatch exits, JoinRequests joins)
+            Locked locked, Cluster cluster, StateMachine state, RunningDriver exits, JoinRequests joins)
             throws IOException {
         StartContext context = locked.context();
         PeerNetwork network = ClusterPeers.start(
@@ -171,11 +171,11 @@ final class Identified {
         return cluster.identity().memberId();
     }
 
-    ExitWatch exits() {
+    RunningDriver exits() {
         return exits;
     }
 
-    HistoryKeeper history() {
+    HistoryDriver history() {
         return exits.history();
     }
 

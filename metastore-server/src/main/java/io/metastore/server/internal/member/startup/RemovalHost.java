@@ -1,7 +1,7 @@
 package io.metastore.server.internal.member.startup;
 
-import io.metastore.server.internal.member.ExitWatch;
 import io.metastore.server.internal.member.MemberRemovalMonitor;
+import io.metastore.server.internal.member.RunningDriver;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.cluster.MemberStore;
 import java.util.Set;
@@ -10,9 +10,9 @@ import java.util.Set;
 final class RemovalHost implements MemberRemovalMonitor.Host {
     private final Replica replica;
     private final MemberStore members;
-    private final ExitWatch exits;
+    private final RunningDriver exits;
 
-    RemovalHost(Replica replica, ExitWatch exits) {
+    RemovalHost(Replica replica, RunningDriver exits) {
         this.replica = replica;
         this.members = replica.state().members();
         this.exits = exits;

@@ -3,9 +3,9 @@ package io.metastore.server.internal.member.startup;
 import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.server.internal.base.data.SpaceGuard;
 import io.metastore.server.internal.base.memory.HeapSizer;
-import io.metastore.server.internal.member.ExitWatch;
-import io.metastore.server.internal.member.HistoryKeeper;
+import io.metastore.server.internal.member.HistoryDriver;
 import io.metastore.server.internal.member.MemberRemovalMonitor;
+import io.metastore.server.internal.member.RunningDriver;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.MemberListFlusher;
@@ -25,7 +25,7 @@ final class ReplicaTasks {
 
     private final MemberThreads threads;
     private final StateMachine state;
-    private final ExitWatch exits;
+    private final RunningDriver exits;
     private final PeerDialer dialer;
     private final SpaceGuard stateDisk;
     private final MemberListFlusher members;
@@ -47,9 +47,9 @@ final class ReplicaTasks {
                 new MemberRemovalMonitor(replica.memberId(), new RemovalHost(replica, exits));
         threads.repeat(MemberRemovalMonitor.INTERVAL, removalMonitor::tick);
         GuardedWorker exitWorker = threads.worker("other-cluster");
-        threads.repeat(ExitWatch.INTERVAL, () -> exits.tick(exitWorker));
+        threads.repeat(RunningDriver.INTERVAL, () -> exits.tick(exitWorker));
         GuardedWorker identityWorker = threads.worker("history");
-        threads.repeat(HistoryKeeper.INTERVAL, () -> exits.history().tick(replica, identityWorker));
+        threads.repeat(HistoryDriver.INTERVAL, () -> exits.history().tick(replica, identityWorker));
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(this::operations, () -> replica.applier().hasWorkedFor(LONG_APPLY), this::flushWriteBuffers)
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));

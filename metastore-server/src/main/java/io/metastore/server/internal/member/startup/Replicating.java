@@ -15,8 +15,8 @@ import io.metastore.server.internal.base.metrics.RequestMetrics;
 import io.metastore.server.internal.base.scheduler.WritePacer;
 import io.metastore.server.internal.features.backup.continuous.ContinuousBackup;
 import io.metastore.server.internal.member.Bootstrap;
-import io.metastore.server.internal.member.ExitWatch;
 import io.metastore.server.internal.member.ForcedCluster;
+import io.metastore.server.internal.member.RunningDriver;
 import io.metastore.server.internal.member.metrics.MemberMetrics;
 import io.metastore.server.internal.member.metrics.RaftMetrics;
 import io.metastore.server.internal.net.peer.PeerNetwork;
@@ -173,7 +173,7 @@ final class Replicating {
     private static RaftNode startNode(Identified identified, RaftConfig raftConfig, Applier applier)
             throws StartException, RaftStartException {
         StartContext context = identified.context();
-        ExitWatch exits = identified.exits();
+        RunningDriver exits = identified.exits();
         Instrumentation instrumentation = identified.opened().instrumentation();
         RaftMetrics metrics = new RaftMetrics(
                 instrumentation.metrics(), instrumentation.slowApplies().clocks());

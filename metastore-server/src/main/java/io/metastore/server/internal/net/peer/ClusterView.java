@@ -57,7 +57,7 @@ public interface ClusterView {
     }
 
     /** This member's history; null below feature level 4. */
-    default @Nullable ClusterIdentityClaim history() {
+    default @Nullable HistoryClaim history() {
         return null;
     }
 

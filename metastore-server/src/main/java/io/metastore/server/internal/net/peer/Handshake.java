@@ -58,7 +58,7 @@ public class Handshake {
         if (refusal.getCode() != Status.Code.FAILED_PRECONDITION) {
             return Kind.OTHER;
         }
-        if (description.startsWith(ClusterIdentityGate.MISMATCH)) {
+        if (description.startsWith(HistoryGate.MISMATCH)) {
             return Kind.OTHER_HISTORY;
         }
         return description.startsWith(CLUSTER_MISMATCH) ? Kind.OTHER_CLUSTER : Kind.OTHER;
@@ -98,7 +98,7 @@ public class Handshake {
         if (caller == null) {
             return Status.INVALID_ARGUMENT.withDescription("missing or malformed peer headers");
         }
-        ClusterIdentityClaim theirs = caller.history();
+        HistoryClaim theirs = caller.history();
         if (!cluster.acceptsPeers(caller)) {
             return Status.UNAVAILABLE.withDescription("the server does not run as a member yet; see its log");
         }
@@ -106,15 +106,15 @@ public class Handshake {
             cluster.metOtherCluster(caller.fromUrls());
             return mismatch("%s: this is %x, not %x", CLUSTER_MISMATCH, clusterId, caller.clusterId());
         }
-        ClusterIdentityClaim own = cluster.history();
-        if (ClusterIdentityClaim.relation(own, theirs) == ClusterIdentityClaim.Relation.OTHER) {
+        HistoryClaim own = cluster.history();
+        if (HistoryClaim.relation(own, theirs) == HistoryClaim.Relation.OTHER) {
             return refuseOtherHistory(caller, own);
         }
         if ((own == null || theirs == null) && cluster.wasDropped(caller.from())) {
             cluster.metOtherCluster(caller.fromUrls());
             return mismatch(
                     "%s: member %x was forced into a new cluster; compare the two with metastore inspect before you move either aside",
-                    ClusterIdentityGate.MISMATCH, self);
+                    HistoryGate.MISMATCH, self);
         }
         if (reportsRemovalTo(caller, own)) {
             return Status.PERMISSION_DENIED.withDescription(REMOVED);
@@ -150,7 +150,7 @@ public class Handshake {
         return null;
     }
 
-    private Status refuseOtherHistory(PeerHeaders caller, @Nullable ClusterIdentityClaim own) {
+    private Status refuseOtherHistory(PeerHeaders caller, @Nullable HistoryClaim own) {
         cluster.metOtherCluster(caller.fromUrls());
         if (own != null && own.committed() && caller.to() == self && caller.toHasServed()) {
             // A sole initial member that has lost its data learns of it only from this caller.
@@ -158,22 +158,27 @@ public class Handshake {
         }
         return mismatch(
                 "%s: member %x has %s, and member %x has %s; compare them with metastore inspect before you move either aside",
-                ClusterIdentityGate.MISMATCH, self, own, caller.from(), caller.history());
+                HistoryGate.MISMATCH, self, own, caller.from(), caller.history());
     }
 
     /**
-     * A member that is still replaying its cluster's log may be applying the removals of a force, which are no removals in the
-     * caller's history. With equal histories, the successor of the member that the caller expects can respond as well.
+     * Whether to report its removal to the caller. If m3 joins m1 after m1 has dropped m2 by a force, m3 replays that
+     * as a removal, although m2 is still a member in its own history. So m3 reports nothing to m2 until its own history
+     * is committed. It then reports to any caller of that history, even one that has dialed its predecessor at this
+     * address.
      */
-    private boolean reportsRemovalTo(PeerHeaders caller, @Nullable ClusterIdentityClaim own) {
-        ClusterIdentityClaim theirs = caller.history();
+    private boolean reportsRemovalTo(PeerHeaders caller, @Nullable HistoryClaim own) {
+        HistoryClaim theirs = caller.history();
         if (!refused.contains(caller.from())) {
             return false;
         }
         return (own != null && theirs != null && theirs.committed()) ? own.committed() : caller.to() == self;
     }
 
-    /** Whether the caller runs on a directory that the member has left behind, and that lacks the member update. */
+    /**
+     * Whether the caller runs on a directory that the member has left behind. If m1 has moved from A to B, its old
+     * directory lacks that update, so it calls m2 from A with a lower applied index.
+     */
     protected boolean hasMovedAway(PeerHeaders caller) {
         if (caller.appliedIndex() >= cluster.appliedIndex()) {
             return false;

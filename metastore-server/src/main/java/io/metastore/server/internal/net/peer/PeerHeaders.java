@@ -27,7 +27,7 @@ public record PeerHeaders(
         long to,
         List<URI> fromUrls,
         boolean toHasServed,
-        @Nullable ClusterIdentityClaim history,
+        @Nullable HistoryClaim history,
         long appliedIndex,
         @Nullable URI toUrl,
         long toUrlListedAt) {
@@ -130,7 +130,7 @@ public record PeerHeaders(
                     Long.parseUnsignedLong(to, 16),
                     parsed,
                     metadata.containsKey(TO_HAS_SERVED),
-                    history == null ? null : ClusterIdentityClaim.decode(history),
+                    history == null ? null : HistoryClaim.decode(history),
                     appliedIndex == null ? 0 : Long.parseLong(appliedIndex),
                     toUrl == null ? null : new URI(toUrl),
                     listedAt == null ? 0 : Long.parseLong(listedAt));

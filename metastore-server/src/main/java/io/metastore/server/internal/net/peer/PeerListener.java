@@ -68,7 +68,7 @@ final class PeerListener implements AutoCloseable {
     private final long maxUnansweredBytes;
     private final ClusterView cluster;
     private final Target target;
-    private final ClusterIdentityGate histories;
+    private final HistoryGate histories;
     private final Map<InboundStream.Wire, Caller> streams = new ConcurrentHashMap<>();
     /** All framed connections, which gRPC's shutdown does not close. */
     private final ChannelGroup framed = new DefaultChannelGroup("framed", ImmediateEventExecutor.INSTANCE, true);
@@ -78,11 +78,7 @@ final class PeerListener implements AutoCloseable {
     private final List<Server> servers = new ArrayList<>();
 
     PeerListener(
-            Handshake handshake,
-            long maxUnansweredBytes,
-            ClusterView cluster,
-            ClusterIdentityGate histories,
-            Target target) {
+            Handshake handshake, long maxUnansweredBytes, ClusterView cluster, HistoryGate histories, Target target) {
         this.handshake = handshake;
         this.maxUnansweredBytes = maxUnansweredBytes;
         this.cluster = cluster;
@@ -214,7 +210,7 @@ final class PeerListener implements AutoCloseable {
         Set<Long> others = histories.compareAgain();
         streams.forEach((wire, caller) -> {
             if (others.contains(caller.member())) {
-                wire.close(Status.FAILED_PRECONDITION.withDescription(ClusterIdentityGate.MISMATCH));
+                wire.close(Status.FAILED_PRECONDITION.withDescription(HistoryGate.MISMATCH));
             }
         });
     }

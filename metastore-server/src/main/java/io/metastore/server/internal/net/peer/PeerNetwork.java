@@ -64,7 +64,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** The shared loop. */
     private final PeerLoop loop;
 
-    private final ClusterIdentityGate histories;
+    private final HistoryGate histories;
     private final Handshake handshake;
     private final PeerListener listener;
     private final PeerAddresses addresses = new PeerAddresses();
@@ -87,8 +87,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         this.cluster = cluster;
         this.loops = new PeerLoops(settings.threadPrefix(), cores);
         this.loop = loops.shared();
-        this.histories = new ClusterIdentityGate(cluster::history);
-        handlers.put(ClusterIdentityGate.ANNOUNCE, this::announced);
+        this.histories = new HistoryGate(cluster::history);
+        handlers.put(HistoryGate.ANNOUNCE, this::announced);
         this.handshake = new Handshake(settings.clusterId(), settings.memberId(), settings.advertised(), cluster);
         this.listener = new PeerListener(
                 handshake, 2 * PendingCalls.MAX_BYTES + settings.maxMessageBytes(), cluster, histories, new Inbound());
@@ -270,16 +270,15 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** Runs on the link's event loop, so that the latest claim arrives last. A link that is down announces once it is up. */
     private void announce(long member) {
         if (historyChanged && connectedFor(member) != null) {
-            ClusterIdentityClaim claim = cluster.history();
+            HistoryClaim claim = cluster.history();
             byte[] body = (claim == null ? "" : claim.encode()).getBytes(StandardCharsets.US_ASCII);
-            var unused = call(member, ClusterIdentityGate.ANNOUNCE, body, settings.electionTimeout());
+            var unused = call(member, HistoryGate.ANNOUNCE, body, settings.electionTimeout());
         }
     }
 
     private void announced(long from, byte[] body, Reply reply) {
         histories.announced(
-                from,
-                body.length == 0 ? null : ClusterIdentityClaim.decode(new String(body, StandardCharsets.US_ASCII)));
+                from, body.length == 0 ? null : HistoryClaim.decode(new String(body, StandardCharsets.US_ASCII)));
         reply.answered(Frame.EMPTY);
         listener.compareHistories();
     }
@@ -381,7 +380,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         /** A clone of a machine has the original's flags, and only this keeps it from requesting votes and sending entries. */
         private void send(
                 long member, String method, byte[] body, boolean withEntries, long timeoutMillis, Reply reply) {
-            if (called || !ClusterIdentityGate.CHANGING.contains(method)) {
+            if (called || !HistoryGate.CHANGING.contains(method)) {
                 PeerNetwork.this.call(member, method, body, withEntries, timeoutMillis, reply);
             } else {
                 reply.failed(new PeerException(PeerException.Kind.NOT_SENT, "no member has connected to this one"));

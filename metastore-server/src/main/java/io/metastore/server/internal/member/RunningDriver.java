@@ -14,8 +14,8 @@ import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
 import io.metastore.server.internal.member.RunningMachine.State;
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim;
 import io.metastore.server.internal.net.peer.Handshake;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerNetwork;
@@ -41,13 +41,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Connects {@link RunningMachine} to the state, Raft and the peers, and carries out its decisions. Thread-safe. */
-public final class ExitWatch {
+public final class RunningDriver {
     public static final Duration INTERVAL = Duration.ofMillis(500);
     private static final long LOG_INTERVAL_MILLIS = 60_000;
     /** A cluster without keys rarely has more entries that are not applied. */
     private static final int SCANNED_ENTRIES = 256;
 
-    private static final Logger LOG = LoggerFactory.getLogger(ExitWatch.class);
+    private static final Logger LOG = LoggerFactory.getLogger(RunningDriver.class);
 
     private final BootstrapFlags flags;
     private final StopRules rules = new StopRules();
@@ -55,7 +55,7 @@ public final class ExitWatch {
     private final Start start;
     private final DataDirectory data;
     private final StateMachine state;
-    private final HistoryKeeper history;
+    private final HistoryDriver history;
     private final DataLossDetector dataLoss;
     private final Duration pollTimeout;
     private final CompletableFuture<String> exit = new CompletableFuture<>();
@@ -84,13 +84,13 @@ public final class ExitWatch {
      */
     record Start(boolean empty, boolean alone, boolean joining, boolean restored, boolean forced) {}
 
-    ExitWatch(
+    RunningDriver(
             BootstrapFlags flags,
             DataDirectory data,
             StateMachine state,
             Seat seat,
             Start start,
-            HistoryKeeper history,
+            HistoryDriver history,
             Duration pollTimeout) {
         this.flags = flags;
         this.start = start;
@@ -110,7 +110,7 @@ public final class ExitWatch {
                         rules.lostData(seat.identity().memberId(), start.empty && (start.alone || flags.automatic()))));
     }
 
-    public HistoryKeeper history() {
+    public HistoryDriver history() {
         return history;
     }
 
@@ -217,7 +217,10 @@ public final class ExitWatch {
         removal.complete(null);
     }
 
-    /** The force has kept the member's ID, because only the replay of its log has shown the removal. */
+    /**
+     * A removed member needs a new ID, but this force has kept the old one, because only the replay of the log has
+     * shown the removal.
+     */
     private void allowForceAgain() {
         try {
             data.marks().noteForce(false, List.of());
@@ -278,7 +281,7 @@ public final class ExitWatch {
         }
 
         @Override
-        public @Nullable ClusterIdentityClaim history() {
+        public @Nullable HistoryClaim history() {
             return history.claim();
         }
 
@@ -300,7 +303,7 @@ public final class ExitWatch {
             return last - applied > SCANNED_ENTRIES
                     || LongStream.rangeClosed(applied + 1, last)
                             .anyMatch(index ->
-                                    replica.loggedCommands(index).stream().anyMatch(ExitWatch::mayStoreKey));
+                                    replica.loggedCommands(index).stream().anyMatch(RunningDriver::mayStoreKey));
         }
 
         @Override
@@ -362,7 +365,7 @@ public final class ExitWatch {
 
         @Override
         public void removedBy(URI url) {
-            ExitWatch.this.removed(false);
+            RunningDriver.this.removed(false);
         }
 
         @Override

@@ -2,17 +2,17 @@ package io.metastore.server.internal.net.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim.Relation;
+import io.metastore.server.internal.net.peer.HistoryClaim.Relation;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class ClusterIdentityGateTest {
-    private static final ClusterIdentityClaim EMPTY = ClusterIdentityClaim.pending(0);
-    private static final ClusterIdentityClaim A = ClusterIdentityClaim.decode("committed,a,1,0,0");
-    private static final ClusterIdentityClaim B = ClusterIdentityClaim.decode("committed,b,1,0,0");
+class HistoryGateTest {
+    private static final HistoryClaim EMPTY = HistoryClaim.pending(0);
+    private static final HistoryClaim A = HistoryClaim.decode("committed,a,1,0,0");
+    private static final HistoryClaim B = HistoryClaim.decode("committed,b,1,0,0");
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -33,16 +33,16 @@ class ClusterIdentityGateTest {
             empty calls restored      | pending,0,0,7,0   | pending,b,1,0,0   | UNPROVEN
             """)
     void relations(String scenario, @Nullable String own, @Nullable String peer, Relation expected) {
-        assertThat(ClusterIdentityClaim.relation(decode(own), decode(peer))).isEqualTo(expected);
+        assertThat(HistoryClaim.relation(decode(own), decode(peer))).isEqualTo(expected);
     }
 
-    private static @Nullable ClusterIdentityClaim decode(@Nullable String text) {
-        return text == null ? null : ClusterIdentityClaim.decode(text);
+    private static @Nullable HistoryClaim decode(@Nullable String text) {
+        return text == null ? null : HistoryClaim.decode(text);
     }
 
     @Test
     void emptyPeerMayFetchASnapshotButNotLeadUntilItAnnouncesTheHistory() {
-        ClusterIdentityGate gate = new ClusterIdentityGate(() -> A);
+        HistoryGate gate = new HistoryGate(() -> A);
         gate.connected(2, EMPTY);
         assertThat(gate.allows(2, "GetFile")).isTrue();
         for (String method : new String[] {"RequestVote", "AppendEntries", "InstallSnapshot", "TimeoutNow"}) {
@@ -56,8 +56,8 @@ class ClusterIdentityGateTest {
 
     @Test
     void storingAnIdentityKeepsFellowFoundersAndDropsOtherHistories() {
-        AtomicReference<ClusterIdentityClaim> own = new AtomicReference<>(EMPTY);
-        ClusterIdentityGate gate = new ClusterIdentityGate(own::get);
+        AtomicReference<HistoryClaim> own = new AtomicReference<>(EMPTY);
+        HistoryGate gate = new HistoryGate(own::get);
         gate.connected(2, EMPTY);
         gate.connected(3, A);
 
@@ -69,9 +69,9 @@ class ClusterIdentityGateTest {
 
     @Test
     void forcedHistoryKeepsItsOriginWhenEncoded() {
-        ClusterIdentityClaim forced = ClusterIdentityClaim.decode("committed,f,9,0,a");
+        HistoryClaim forced = HistoryClaim.decode("committed,f,9,0,a");
 
-        assertThat(ClusterIdentityClaim.decode(forced.encode())).isEqualTo(forced);
-        assertThat(ClusterIdentityClaim.firstId(forced.history())).isEqualTo(0xa);
+        assertThat(HistoryClaim.decode(forced.encode())).isEqualTo(forced);
+        assertThat(HistoryClaim.firstId(forced.history())).isEqualTo(0xa);
     }
 }

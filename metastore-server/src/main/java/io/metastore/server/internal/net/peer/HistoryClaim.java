@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The history that a member's data belongs to. A member below feature level 4 makes no claim, and accepts any.
  *
- * @param history until it is committed, the identity is that of an entry in the member's log, or 0
- * @param committed false from a member's first start until it has stored the committed identity
+ * @param history until it is committed, the ID is that of an entry in the member's log, or 0
+ * @param committed false from a member's first start until it has stored the committed ID
  */
-public record ClusterIdentityClaim(History history, boolean committed) {
+public record HistoryClaim(History history, boolean committed) {
     /** How far a member can trust a peer. */
     enum Relation {
         SAME,
@@ -20,12 +20,12 @@ public record ClusterIdentityClaim(History history, boolean committed) {
     }
 
     /** The claim of a member that starts without data, or with a snapshot of this revision. */
-    public static ClusterIdentityClaim pending(long restoredRevision) {
-        return new ClusterIdentityClaim(
+    public static HistoryClaim pending(long restoredRevision) {
+        return new HistoryClaim(
                 History.newBuilder().setRestoredRevision(restoredRevision).build(), false);
     }
 
-    static Relation relation(@Nullable ClusterIdentityClaim own, @Nullable ClusterIdentityClaim peer) {
+    static Relation relation(@Nullable HistoryClaim own, @Nullable HistoryClaim peer) {
         if (own == null || peer == null) {
             return Relation.SAME;
         }
@@ -38,12 +38,12 @@ public record ClusterIdentityClaim(History history, boolean committed) {
                 && own.history.getRestoredRevision() != peer.history.getRestoredRevision()) {
             return Relation.OTHER;
         }
-        // A peer whose log lacks the committed identity cannot win an election in this history anyway.
+        // A peer whose log lacks the committed ID cannot win an election in this history anyway.
         boolean trusted = own.committed ? sameId : !own.knowsItsOrigin() || peer.knowsItsOrigin();
         return trusted ? Relation.SAME : Relation.UNPROVEN;
     }
 
-    /** The identity that a history had before it was first forced. */
+    /** The ID that a history had before it was first forced. */
     public static long firstId(History history) {
         return history.getForcedFrom() == 0 ? history.getId() : history.getForcedFrom();
     }
@@ -52,7 +52,7 @@ public record ClusterIdentityClaim(History history, boolean committed) {
         return committed || history.getRestoredRevision() > 0;
     }
 
-    /** Whether the member has neither restored data nor a log entry with an identity. */
+    /** Whether the member has neither restored data nor a log entry with a history ID. */
     public boolean isEmpty() {
         return !knowsItsOrigin() && history.getId() == 0;
     }
@@ -70,12 +70,12 @@ public record ClusterIdentityClaim(History history, boolean committed) {
     }
 
     /** Reverses {@link #encode}, or throws {@link IllegalArgumentException}. */
-    public static ClusterIdentityClaim decode(String text) {
+    public static HistoryClaim decode(String text) {
         String[] fields = text.split(",", -1);
         if (fields.length != 5 || !(fields[0].equals("committed") || fields[0].equals("pending"))) {
             throw new IllegalArgumentException("malformed history identity");
         }
-        return new ClusterIdentityClaim(
+        return new HistoryClaim(
                 History.newBuilder()
                         .setId(Long.parseUnsignedLong(fields[1], 16))
                         .setGeneration(Long.parseLong(fields[2]))

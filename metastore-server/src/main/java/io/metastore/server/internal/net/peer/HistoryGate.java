@@ -1,6 +1,6 @@
 package io.metastore.server.internal.net.peer;
 
-import io.metastore.server.internal.net.peer.ClusterIdentityClaim.Relation;
+import io.metastore.server.internal.net.peer.HistoryClaim.Relation;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the peers' histories with this member's. Thread-safe. */
-final class ClusterIdentityGate {
+final class HistoryGate {
     /** The method by which a member reports a new claim on an open connection. */
     static final String ANNOUNCE = "History";
 
@@ -24,26 +24,26 @@ final class ClusterIdentityGate {
 
     private static final int MAX_MISMATCHES = 64;
 
-    private final Supplier<@Nullable ClusterIdentityClaim> own;
+    private final Supplier<@Nullable HistoryClaim> own;
 
     /** The latest claims of the connected peers. */
-    private final Map<Long, ClusterIdentityClaim> claims = new ConcurrentHashMap<>();
+    private final Map<Long, HistoryClaim> claims = new ConcurrentHashMap<>();
 
     private final Set<Long> unproven = ConcurrentHashMap.newKeySet();
     private final Map<Long, Long> mismatchNanos = new ConcurrentHashMap<>();
 
-    ClusterIdentityGate(Supplier<@Nullable ClusterIdentityClaim> own) {
+    HistoryGate(Supplier<@Nullable HistoryClaim> own) {
         this.own = own;
     }
 
     /** Records the claim of a peer that passed the handshake. */
-    void connected(long member, @Nullable ClusterIdentityClaim claim) {
+    void connected(long member, @Nullable HistoryClaim claim) {
         disconnected(member);
         mismatchNanos.remove(member);
         if (claim != null) {
             claims.put(member, claim);
         }
-        if (ClusterIdentityClaim.relation(own.get(), claim) != Relation.SAME) {
+        if (HistoryClaim.relation(own.get(), claim) != Relation.SAME) {
             unproven.add(member);
         }
     }
@@ -53,7 +53,7 @@ final class ClusterIdentityGate {
         unproven.remove(member);
     }
 
-    void announced(long member, @Nullable ClusterIdentityClaim claim) {
+    void announced(long member, @Nullable HistoryClaim claim) {
         if (claim == null) {
             disconnected(member);
         } else {
@@ -63,12 +63,12 @@ final class ClusterIdentityGate {
 
     /**
      * Compares the claims again after one has changed, and returns the peers to disconnect. A trusted peer never becomes
-     * unproven: of the members that found a cluster together, any can be the first to store the identity.
+     * unproven: of the members that found a cluster together, any can be the first to store the history ID.
      */
     Set<Long> compareAgain() {
         Set<Long> others = new HashSet<>();
         claims.forEach((member, claim) -> {
-            Relation relation = ClusterIdentityClaim.relation(own.get(), claim);
+            Relation relation = HistoryClaim.relation(own.get(), claim);
             if (relation == Relation.SAME) {
                 unproven.remove(member);
             } else if (relation == Relation.OTHER) {

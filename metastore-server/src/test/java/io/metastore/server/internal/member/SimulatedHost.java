@@ -93,6 +93,7 @@ final class SimulatedHost implements RunningMachine.Host {
     @Override
     public void exit(Exit step) {
         world.outcomes.checkExit(pod, step);
+        pod.process.provisionalAtDecision = pod.isProvisional(world.now);
         pod.process.decisions.add(step);
     }
 

@@ -99,6 +99,9 @@ final class SimulatedPod {
         /** The steps of the machine that are not carried out yet. */
         final List<BootstrapStep> decisions = new ArrayList<>();
 
+        /** Whether it was provisional when it decided to exit. A server can join later in that round, before it has exited. */
+        boolean provisionalAtDecision;
+
         long runningSince;
         boolean startedEmpty;
         /** 0 until it serves clients. */

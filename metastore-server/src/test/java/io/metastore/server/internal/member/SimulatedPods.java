@@ -244,7 +244,7 @@ final class SimulatedPods {
         }
         if (pod.volume.mark == StopMark.NONE) {
             pod.volume.mark = exit.mark();
-            pod.volume.expendable = pod.runs() && pod.isProvisional(now);
+            pod.volume.expendable = pod.runs() && (pod.process.provisionalAtDecision || pod.isProvisional(now));
         }
         pod.lastExit = exit;
         stop(pod);

@@ -82,6 +82,7 @@ final class PeerLink implements AutoCloseable {
     private int doublings;
     private int connectDoublings;
     private long tryAtNanos = System.nanoTime();
+    private long suspendedUntilNanos = System.nanoTime();
     private long sinceNanos = System.nanoTime();
 
     PeerLink(long member, Owner owner, PeerLoop loop, Duration electionTimeout, PeerTraffic traffic) {
@@ -207,7 +208,8 @@ final class PeerLink implements AutoCloseable {
 
     /** Runs on the event loop, so that a connection gets no event before it is listed. */
     private synchronized void connectIfDue() {
-        if (closed || !connections.isEmpty() || System.nanoTime() - tryAtNanos < 0) {
+        long now = System.nanoTime();
+        if (closed || !connections.isEmpty() || now - tryAtNanos < 0 || now - suspendedUntilNanos < 0) {
             return;
         }
         List<URI> urls = owner.addressesOf(member);
@@ -222,10 +224,14 @@ final class PeerLink implements AutoCloseable {
         end("reset");
     }
 
-    /** Closes the connections, and opens none for some seconds or until {@link #connectNow}. */
+    /** Closes the connections, and opens none for some seconds or until {@link #resume}. */
     synchronized void suspend(String reason) {
         end(reason);
-        tryAtNanos = System.nanoTime() + SUSPEND_NANOS;
+        suspendedUntilNanos = System.nanoTime() + SUSPEND_NANOS;
+    }
+
+    synchronized void resume() {
+        suspendedUntilNanos = System.nanoTime();
     }
 
     @Override

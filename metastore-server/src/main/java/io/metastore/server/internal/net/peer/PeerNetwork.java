@@ -423,6 +423,10 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         @Override
         public void connected(PeerHeaders caller) {
             called = true;
+            PeerLink link = links.get(caller.from());
+            if (link != null) {
+                link.resume();
+            }
             addresses.announced(caller.from(), caller.fromUrls());
             suggest(caller.from(), caller.fromUrls());
         }

@@ -287,6 +287,10 @@ class PeerConnectionsTest {
 
         var unused = greet("");
         assertThat(callee.traffic().get(CALLER).disconnects()).isEqualTo(1);
+        callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
+        assertThat(Eventually.holds(Duration.ofMillis(300), () -> callee.connectedFor(CALLER) != null))
+                .as("a change of the member list reconnects")
+                .isFalse();
 
         peer.block(Set.of());
         Eventually.await(

@@ -18,7 +18,8 @@ public interface WatchGuard {
     @Nullable
     String refusal(KeyRange range);
 
-    /** Called once for each range that {@link #refusal} has allowed, when its watch has ended or could not start. */
+    /** Called once for each range that {@link #refusal} has allowed, when its watch has ended or could not start. This
+     * method and {@link #lost} get the same object, and no two watches share one. */
     default void release(KeyRange range) {}
 
     /**

@@ -1,7 +1,5 @@
 package io.metastore.server.internal.services.grpc.watch;
 
-import com.google.common.collect.HashMultiset;
-import com.google.common.collect.Multiset;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.WatchCancelReason;
@@ -13,7 +11,8 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.watch.WatchGuard;
-import java.util.HashSet;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -40,8 +39,9 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     // Guarded by this. The user is null until it is identified while auth is on, and after its deletion.
     private @Nullable String user;
     private boolean needsLogin;
-    private final Multiset<KeyRange> watched = HashMultiset.create(1);
-    private final Set<KeyRange> denied = new HashSet<>();
+    // By identity, which takes a third of the memory. Each watch has a range object of its own.
+    private final Set<KeyRange> watched = Collections.newSetFromMap(new IdentityHashMap<>(1));
+    private final Set<KeyRange> denied = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
     // Written under this; false if the lane has taken all changes.
     private volatile boolean pending;
@@ -88,9 +88,8 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
 
     @Override
     public synchronized void release(KeyRange range) {
-        if (watched.remove(range, 1) == 1) {
-            denied.remove(range);
-        }
+        watched.remove(range);
+        denied.remove(range);
     }
 
     private synchronized @Nullable String check(KeyRange range) {
@@ -173,7 +172,7 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     }
 
     private synchronized void deny(Predicate<KeyRange> isLost) {
-        for (KeyRange range : watched.elementSet()) {
+        for (KeyRange range : watched) {
             if (isLost.test(range)) {
                 denied.add(range);
                 pending = true;

@@ -149,6 +149,22 @@ class AuthWatchTest {
     }
 
     @Test
+    void cancelingOneOfTwoEqualWatchesLeavesTheOtherGuarded() throws Exception {
+        users.grant("r", Permission.Type.READ, "\0", "\0");
+        users.enable();
+        WatchCall alice = WatchCall.open(users.alice());
+        long first = create(alice, "\0", "\0").getWatchId();
+        long second = create(alice, "\0", "\0").getWatchId();
+        alice.cancelWatch(first);
+        assertThat(alice.next().getCanceled()).isTrue();
+
+        users.revoke("r", "\0", "\0");
+
+        expectWithdrawn(alice.next(), second, WatchCancelReason.PERMISSION_DENIED);
+        alice.cancel();
+    }
+
+    @Test
     void rangeThatWasDeniedCanBeWatchedAgainAfterANewGrant() throws Exception {
         users.enable();
         WatchCall alice = WatchCall.open(users.alice());

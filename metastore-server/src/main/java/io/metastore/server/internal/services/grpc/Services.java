@@ -28,6 +28,7 @@ import io.metastore.server.internal.net.admission.StreamAdmission;
 import io.metastore.server.internal.replication.ClientWrites;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Replica;
+import io.metastore.server.internal.replication.TransactionTurns;
 import io.metastore.server.internal.replication.cluster.LeadershipTransfer;
 import io.metastore.server.internal.replication.cluster.Membership;
 import io.metastore.server.internal.replication.cluster.Rollback;
@@ -233,8 +234,11 @@ public final class Services {
         Observers observers = parts.observers();
 
         ResponseBudget budget = new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
-        RequestMemory requests =
-                new RequestMemory(parts.account(), sizeLimit(config), parts.limits()::maxOperationBytes);
+        RequestMemory requests = new RequestMemory(
+                parts.account(),
+                sizeLimit(config),
+                parts.limits()::maxOperationBytes,
+                new TransactionTurns(parts.replica(), config.requestTimeout())::take);
         UnaryCalls calls =
                 new UnaryCalls(checks, requests, budget, observers.calls(), observers.slow(), observers.audit());
         ReadGate keys = parts.gate().after(parts.extensions().upstream());

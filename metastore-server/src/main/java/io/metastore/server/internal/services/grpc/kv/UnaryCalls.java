@@ -35,6 +35,7 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -400,16 +401,20 @@ public final class UnaryCalls {
             Runnable parseAndServe = () -> {
                 if (charge.retain()) {
                     try {
+                        charge.ready().join(); // it has completed
                         serve(unparsed.parse().get());
+                    } catch (CompletionException noTurn) {
+                        close(GrpcErrors.statusOf(noTurn));
                     } finally {
                         charge.release();
                     }
                 }
             };
-            if (loop == null || charge.granted().isDone()) {
+            if (loop == null || charge.ready().isDone()) {
                 parseAndServe.run();
             } else {
-                var unused = charge.granted().thenRunAsync(Context.current().wrap(parseAndServe), loop);
+                Runnable inContext = Context.current().wrap(parseAndServe);
+                var unused = charge.ready().whenCompleteAsync((ready, failure) -> inContext.run(), loop);
             }
         }
 

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,12 +16,26 @@ import org.jspecify.annotations.Nullable;
  * because the transaction waits while it holds the memory for its bytes. Thread-safe.
  */
 public final class RequestMemory {
+    /** A transaction above this fraction of the limit also needs a turn in the cluster. */
+    private static final int TURN_DIVISOR = 8;
+
+    private static final CompletableFuture<Runnable> NO_TURN = CompletableFuture.completedFuture(() -> {});
+
+    private final Supplier<CompletableFuture<Runnable>> turns;
     private final MemoryAccount.Share share;
     private final RequestSizeLimit sizeLimit;
     private final LongSupplier maxObjectBytes;
 
-    /** @param maxObjectBytes the limit for one request */
-    public RequestMemory(MemoryAccount account, RequestSizeLimit sizeLimit, LongSupplier maxObjectBytes) {
+    /**
+     * @param maxObjectBytes the limit for one request
+     * @param turns waits until no other member has a very large transaction in flight, and returns the action that ends the turn
+     */
+    public RequestMemory(
+            MemoryAccount account,
+            RequestSizeLimit sizeLimit,
+            LongSupplier maxObjectBytes,
+            Supplier<CompletableFuture<Runnable>> turns) {
+        this.turns = turns;
         this.share = account.share(MemoryUse.OPERATIONS);
         this.sizeLimit = sizeLimit;
         this.maxObjectBytes = maxObjectBytes;
@@ -43,29 +58,34 @@ public final class RequestMemory {
 
     /** Queues the request. Clients take turns. */
     public Charge reserve(Object client, Request.Unparsed<?> request) {
-        return new Charge(share.acquire(client, request.objectBytes()), request.objectBytes());
+        long bytes = request.objectBytes();
+        CompletableFuture<Void> granted = share.acquire(client, bytes);
+        boolean needsTurn = bytes > maxObjectBytes.getAsLong() / TURN_DIVISOR;
+        return new Charge(granted, granted.thenCompose(reserved -> needsTurn ? turns.get() : NO_TURN), bytes);
     }
 
     /** Records a request that cannot wait, whether or not it fits. */
     public Charge charge(Request.Unparsed<?> request) {
         share.charge(request.objectBytes());
-        return new Charge(CompletableFuture.completedFuture(null), request.objectBytes());
+        return new Charge(CompletableFuture.completedFuture(null), NO_TURN, request.objectBytes());
     }
 
     /** The memory of one request, or its place in the queue. It starts with one holder, and ends when the last has released it. */
     public final class Charge {
         private final CompletableFuture<Void> granted;
+        private final CompletableFuture<Runnable> turn;
         private final long bytes;
         private final AtomicInteger holders = new AtomicInteger(1);
 
-        private Charge(CompletableFuture<Void> granted, long bytes) {
+        private Charge(CompletableFuture<Void> granted, CompletableFuture<Runnable> turn, long bytes) {
+            this.turn = turn;
             this.granted = granted;
             this.bytes = bytes;
         }
 
-        /** Completes when the request may be parsed. */
-        public CompletableFuture<Void> granted() {
-            return granted;
+        /** Completes when the request may be parsed, or fails with the error for its client. */
+        public CompletableFuture<?> ready() {
+            return turn;
         }
 
         /** Adds a holder, or returns false if the charge has ended. */
@@ -75,6 +95,7 @@ public final class RequestMemory {
 
         public void release() {
             if (holders.decrementAndGet() == 0 && !granted.cancel(false)) {
+                var unused = turn.thenAccept(Runnable::run);
                 share.release(bytes);
             }
         }

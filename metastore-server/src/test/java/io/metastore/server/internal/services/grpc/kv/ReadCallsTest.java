@@ -71,7 +71,11 @@ class ReadCallsTest {
     private final ResponseBudget budget = new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES);
     private final UnaryCalls calls = new UnaryCalls(
             new CallChecks(() -> false, new LeaderMonitor(() -> true), 1 << 20),
-            new RequestMemory(new MemoryAccount(0), new RequestSizeLimit(1 << 20, 1 << 20), () -> 1 << 20),
+            new RequestMemory(
+                    new MemoryAccount(0),
+                    new RequestSizeLimit(1 << 20, 1 << 20),
+                    () -> 1 << 20,
+                    CompletableFuture::new),
             budget,
             new CallMetrics(new Metrics(), false),
             new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),

@@ -53,7 +53,8 @@ class UnaryCallsTest {
     private UnaryCalls callsWith(Auditor auditor) {
         return new UnaryCalls(
                 new CallChecks(() -> learner, new LeaderMonitor(() -> leaderKnown), 1 << 20),
-                new RequestMemory(requests, new RequestSizeLimit(1 << 20, 1 << 20), () -> 1 << 20),
+                new RequestMemory(
+                        requests, new RequestSizeLimit(1 << 20, 1 << 20), () -> 1 << 20, CompletableFuture::new),
                 new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES),
                 new CallMetrics(new Metrics(), false),
                 new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),

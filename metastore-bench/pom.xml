@@ -90,6 +90,11 @@
       <groupId>org.knowm.xchart</groupId>
       <artifactId>xchart</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.freemarker</groupId>
+      <artifactId>freemarker</artifactId>
+      <version>2.3.35</version>
+    </dependency>
     <!-- Only for client.jetcd. Listed late, so that class loading searches these jars last. -->
     <dependency>
       <groupId>io.etcd</groupId>

@@ -119,7 +119,7 @@ abstract class DriverCommand extends BenchCommand {
             figures.put(figure, value == Math.rint(value) ? Numbers.format("%,.0f", value) : Numbers.text(value));
         });
         out.print(Markdown.list(notes));
-        out.print(Template.render(getClass(), spec.name() + ".template", (name, words) -> value(name, words, figures)));
+        out.print(Template.render(getClass(), spec.name() + ".ftl", (name, words) -> value(name, words, figures)));
         return figures;
     }
 

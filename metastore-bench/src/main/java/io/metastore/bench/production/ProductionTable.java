@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Renders the medians, ranges and ratios of the figures in {@code production.template}. */
+/** Renders the medians, ranges and ratios of the figures in {@code production.ftl}. */
 record ProductionTable(Samples samples) {
     static final String ETCD = "etcd";
     static final String METASTORE = "metastore";
@@ -19,7 +19,7 @@ record ProductionTable(Samples samples) {
     private static final int HEADER_LINES = 2;
 
     String toMarkdown() {
-        String tables = Template.render(getClass(), "production.template", (name, words) -> switch (name) {
+        String tables = Template.render(getClass(), "production.ftl", (name, words) -> switch (name) {
             case "header" -> header(words.get(0));
             case "cells" -> cells(words.get(0));
             default -> throw new IllegalArgumentException("unknown value " + name);

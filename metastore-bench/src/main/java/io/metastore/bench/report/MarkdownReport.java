@@ -25,14 +25,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Computes the values that {@code performance-report.template} names. */
+/** Computes the values that {@code performance-report.ftl} names. */
 record MarkdownReport(Recording recording, Profile profile) {
     private static final Pattern SECONDS_OPTION = Pattern.compile("--seconds=([\\d.]+)");
     private static final int MAX_LISTED_ROWS = 12;
 
     static String of(Recording recording) {
         MarkdownReport report = new MarkdownReport(recording, Profile.named(recording.profile()));
-        return Template.render(MarkdownReport.class, "performance-report.template", report::value);
+        return Template.render(MarkdownReport.class, "performance-report.ftl", report::value);
     }
 
     /** Returns null if the recording lacks the value. */
@@ -43,38 +43,38 @@ record MarkdownReport(Recording recording, Profile profile) {
                 switch (name) {
                     // The run
                     case "fact" -> recording.fact(first).trim();
-                    case "etcd-fact" ->
+                    case "etcdFact" ->
                         when(recording.has(ETCD), recording.fact(first).trim());
                     case "version" -> recording.version();
                     case "recorded" ->
                         recording.object(first).filter(found -> second.isEmpty() || found.equals(second));
                     case "exceeds" -> when(recording.number(first) > Long.parseLong(second), recording.number(first));
-                    case "has-chart" ->
+                    case "hasChart" ->
                         Stream.of(Plot.values())
                                 .filter(plot -> plot.file.equals(first) && plot.hasData(recording))
                                 .findAny();
                     case "jmh" -> MicroBenchmarks.metric(recording, first, second);
-                    case "why-no-jmh" -> MicroBenchmarks.missingReason(recording);
+                    case "whyNoJmh" -> MicroBenchmarks.missingReason(recording);
                     case "complete" -> when(recording.isComplete(), name);
                     // The profile
-                    case "profile-option" -> profile.name().matches("quick|full") ? " --" + profile.name() : "";
+                    case "profileOption" -> profile.name().matches("quick|full") ? " --" + profile.name() : "";
                     case "share" -> grouped(profile.share(Integer.parseInt(first)));
                     case "clients" -> profile.clients();
-                    case "value-sizes" -> profile.valueBytes();
+                    case "valueSizes" -> profile.valueBytes();
                     case "watchers" -> profile.watchers();
-                    case "watcher-counts" ->
+                    case "watcherCounts" ->
                         profile.watchers().stream().map(MarkdownReport::grouped).collect(joining(" / "));
-                    case "fewest-watchers" -> Collections.min(profile.watchers());
-                    case "most-watchers" -> Collections.max(profile.watchers());
-                    case "memory-arguments" -> memoryArguments(first);
-                    case "jmh-arguments" -> String.join("' '", MicroBenchmarks.arguments(profile, Path.of("jmh.json")));
-                    case "target-error" -> 100 * Repetition.TARGET_ERROR;
-                    case "max-rounds" -> Repetition.MAX_ROUNDS;
+                    case "fewestWatchers" -> Collections.min(profile.watchers());
+                    case "mostWatchers" -> Collections.max(profile.watchers());
+                    case "memoryArguments" -> memoryArguments(first);
+                    case "jmhArguments" -> String.join("' '", MicroBenchmarks.arguments(profile, Path.of("jmh.json")));
+                    case "targetError" -> 100 * Repetition.TARGET_ERROR;
+                    case "maxRounds" -> Repetition.MAX_ROUNDS;
                     // One row, and a figure
                     case "command" -> recording.command(first);
                     case "rounds" -> recording.runs(first, OURS).size();
                     case "duration" -> duration(first);
-                    case "worst-errors" ->
+                    case "worstErrors" ->
                         recording.spread(first, OURS, new Figure("errors")).map(errors -> Math.round(errors.max()));
                     case "median" -> recording.median(first, OURS, new Figure(second));
                     case "ratio" -> recording.ratio(first, new Figure(second));
@@ -82,19 +82,19 @@ record MarkdownReport(Recording recording, Profile profile) {
                     case "point" -> compare(first, "per_second") + " | " + pair(first, "p99_us*0.001");
                     // All rows
                     case "rows" -> recording.rows();
-                    case "failed-rows" ->
+                    case "failedRows" ->
                         recording.rows().stream().filter(this::hasFailed).count();
                     case "compared" ->
                         Optional.of(recording.comparisons(new Figure(first)).size())
                                 .filter(rows -> rows > 0);
-                    case "disturbed-rows" -> disturbedRows();
-                    case "disturbance-factor" -> Recording.DISTURBANCE_FACTOR;
+                    case "disturbedRows" -> disturbedRows();
+                    case "disturbanceFactor" -> Recording.DISTURBANCE_FACTOR;
                     case "count" -> differing(first, second).size();
                     case "largest" -> largest(first, second);
                     case "range" -> range(recording.comparisons(new Figure(first)));
-                    case "own-client-range" -> range(throughputs(false));
-                    case "jetcd-range" -> range(throughputs(true));
-                    case "brief-rows" ->
+                    case "ownClientRange" -> range(throughputs(false));
+                    case "jetcdRange" -> range(throughputs(true));
+                    case "briefRows" ->
                         throughputs(false).stream().filter(this::isBrief).count();
                     case "variation" -> variation();
                     // Formats
@@ -105,7 +105,7 @@ record MarkdownReport(Recording recording, Profile profile) {
                     default ->
                         ofServer(name, first, arguments.isEmpty() ? arguments : arguments.subList(1, arguments.size()));
                 };
-        return text(value);
+        return value instanceof List<?> items ? items : text(value);
     }
 
     private Object ofServer(String name, String server, List<String> arguments) {
@@ -125,9 +125,9 @@ record MarkdownReport(Recording recording, Profile profile) {
             case "resource" -> recording.resource(server, arguments.get(0), new Figure(arguments.get(1)));
             case "growth" -> growth(server, new Figure(arguments.get(0)));
             case "collections" -> collections(server);
-            case "why-missing" -> recording.missingReason(row, server);
+            case "whyMissing" -> recording.missingReason(row, server);
             case "failure" -> recording.failure(row, server);
-            case "earlier-failure" -> recording.earlierFailure(row, server);
+            case "earlierFailure" -> recording.earlierFailure(row, server);
             default -> throw new IllegalArgumentException("unknown value " + name);
         };
     }
@@ -135,8 +135,7 @@ record MarkdownReport(Recording recording, Profile profile) {
     private static @Nullable String text(Object value) {
         if (value instanceof Optional<?> optional) {
             return optional.isPresent() ? text(optional.get()) : null;
-        } else if (value instanceof List<?> words) {
-            return words.stream().map(String::valueOf).collect(joining(" "));
+
         } else if (value instanceof Spread spread) {
             return Numbers.text(spread);
         }

@@ -3,11 +3,21 @@ package io.metastore.bench.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.bench.scenario.Profile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class MarkdownReportTest {
+    @Test
+    void rendersThePublishedReportFromItsFigures() throws IOException {
+        Recording recording = ReportFiles.read(Path.of("../docs/performance-report/figures.json.gz"));
+
+        assertThat(MarkdownReport.of(recording)).isEqualTo(Files.readString(Path.of("../docs/performance-report.md")));
+    }
+
     @Test
     void aGoodRoundDoesNotHideAFailure() {
         Recording recording = Recording.begin(Profile.MOMENT, List.of(Recording.OURS), Map.of());

@@ -99,7 +99,7 @@ class ReportCommandTest {
                 .toList();
         assertThat(headings).isEqualTo(HEADINGS);
         assertThat(report).contains(MORE_HEADINGS.toArray(String[]::new));
-        assertThat(report).doesNotContain("PENDING", "TBD", "null", "NaN", "%s", "%d", "unknown", "{{", "\n@");
+        assertThat(report).doesNotContain("PENDING", "TBD", "null", "NaN", "%s", "%d", "unknown", "${", "<#", "<@");
     }
 
     @Test

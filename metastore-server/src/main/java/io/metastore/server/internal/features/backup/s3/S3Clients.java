@@ -24,11 +24,7 @@ final class S3Clients {
     private S3Clients() {}
 
     static S3Client create(S3Settings settings, Duration idleTimeout) throws IOException {
-        HttpTransport transport = new HttpTransport(settings, idleTimeout);
-        return DefaultProfileFiles.build(() -> build(settings, transport));
-    }
-
-    private static S3Client build(S3Settings settings, HttpTransport http) {
+        HttpTransport http = new HttpTransport(settings, idleTimeout);
         S3Config config = settings.config();
         Optional<URI> endpoint = settings.s3Endpoint();
         boolean custom = endpoint.isPresent();

@@ -67,7 +67,7 @@ final class S3Credentials {
 
     /** A source that is configured wrongly must not fail the sources before it. */
     private static AwsCredentialsProvider lazy(String name, Supplier<AwsCredentialsProvider> factory) {
-        Supplier<AwsCredentialsProvider> provider = Suppliers.memoize(() -> DefaultProfileFiles.build(factory));
+        Supplier<AwsCredentialsProvider> provider = Suppliers.memoize(factory::get);
         return new AwsCredentialsProvider() {
             @Override
             public AwsCredentials resolveCredentials() {

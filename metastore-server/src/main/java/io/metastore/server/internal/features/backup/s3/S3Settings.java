@@ -2,7 +2,6 @@ package io.metastore.server.internal.features.backup.s3;
 
 import com.google.protobuf.ByteString;
 import io.metastore.internal.tls.CredentialFiles;
-import io.metastore.internal.tls.TextFiles;
 import io.metastore.server.config.S3Config;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.profiles.ProfileFileLocation;
 
 /** The flags, AWS variables and file contents that configure a client. Two instances are equal unless a file changed. */
 record S3Settings(
@@ -32,19 +32,16 @@ record S3Settings(
         return new S3Settings(
                 config,
                 environment,
-                readIfPresent(DefaultProfileFiles.credentials()),
-                readIfPresent(DefaultProfileFiles.config()),
+                readIfPresent(ProfileFileLocation.credentialsFilePath()),
+                readIfPresent(ProfileFileLocation.configurationFilePath()),
                 caFile.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(CredentialFiles.read(Path.of(caFile))));
     }
 
     /** As in the SDK, an unreadable file counts as absent: the home directory may belong to another user. */
     private static String readIfPresent(Path file) throws IOException {
-        return Files.isRegularFile(file) && Files.isReadable(file) ? readText(file) : "";
+        return Files.isRegularFile(file) && Files.isReadable(file) ? new String(CredentialFiles.read(file), StandardCharsets.UTF_8) : "";
     }
 
-    static String readText(Path file) throws IOException {
-        return TextFiles.decode(CredentialFiles.read(file));
-    }
 
     /** Empty for the JVM's default trust. */
     String caFile() {
@@ -57,18 +54,20 @@ record S3Settings(
 
     ProfileFile profiles() {
         return ProfileFile.aggregator()
-                .addFile(parse(credentialsText, ProfileFile.Type.CREDENTIALS))
-                .addFile(parse(configText, ProfileFile.Type.CONFIGURATION))
+                .addFile(parse(credentialsText, ProfileFile.Type.CREDENTIALS, ProfileFileLocation.credentialsFilePath()))
+                .addFile(parse(configText, ProfileFile.Type.CONFIGURATION, ProfileFileLocation.configurationFilePath()))
                 .build();
     }
 
-    private static ProfileFile parse(String text, ProfileFile.Type type) {
+    private static ProfileFile parse(String text, ProfileFile.Type type, Path file) {
         // The AWS CLI ignores the letter case of keys, and the Java SDK does not.
         String normalized = KEY.matcher(text).replaceAll(key -> key.group().toLowerCase(Locale.ROOT));
-        return ProfileFile.builder()
+        try { return ProfileFile.builder()
                 .content(new ByteArrayInputStream(normalized.getBytes(StandardCharsets.UTF_8)))
-                .type(type)
-                .build();
+                .type(type).build();
+ } catch (IllegalArgumentException invalid) {
+   throw new IllegalArgumentException("the AWS SDK cannot parse %s (it expects UTF-8 without a byte order mark): %s".formatted(file, invalid.getMessage()), invalid);
+ }
     }
 
     String profileName() {
@@ -91,7 +90,7 @@ record S3Settings(
         if (s3Endpoint().isPresent() || ignoresEndpoints()) {
             return;
         }
-        if (get("aws.configFile", "AWS_CONFIG_FILE").isPresent() && !Files.isReadable(DefaultProfileFiles.config())) {
+        if (get("aws.configFile", "AWS_CONFIG_FILE").isPresent() && !Files.isReadable(ProfileFileLocation.configurationFilePath())) {
             throw new IOException("AWS_CONFIG_FILE is not readable, and may set the endpoint");
         }
         if (!profileName().equals("default")

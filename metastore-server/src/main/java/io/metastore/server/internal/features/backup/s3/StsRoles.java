@@ -1,5 +1,7 @@
 package io.metastore.server.internal.features.backup.s3;
 
+import io.metastore.internal.tls.CredentialFiles;
+import io.metastore.internal.tls.TextFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -54,9 +56,9 @@ record StsRoles(S3Settings settings, Region region, SdkHttpClient http) {
 
     private static String token(Path file) {
         try {
-            return S3Settings.readText(file).strip();
+            return TextFiles.decode(CredentialFiles.read(file)).strip();
         } catch (IOException failure) {
-            throw SdkClientException.create("cannot read the web identity token: " + failure, failure);
+            throw SdkClientException.create("cannot read the web identity token " + file + ": " + failure, failure);
         }
     }
 

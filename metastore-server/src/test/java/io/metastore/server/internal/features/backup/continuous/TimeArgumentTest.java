@@ -28,19 +28,21 @@ class TimeArgumentTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "2026-01-31 09:30:00",
-        "2026-01-31",
-        "2026-01-31 09:30:00 CST",
-        "2026-10-25 02:30 Europe/Berlin",
-        "2026-02-30T09:30:00Z",
-        "@1769851800000",
-        "1 month ago",
-        "-10m ago",
-"+999999999-01-31T09:30:00Z",
-"10m"
-    })
+    @ValueSource(
+            strings = {
+                "2026-01-31 09:30:00",
+                "2026-01-31",
+                "2026-01-31 09:30:00 CST",
+                "2026-10-25 02:30 Europe/Berlin",
+                "2026-02-30T09:30:00Z",
+                "@1769851800000",
+                "1 month ago",
+                "-10m ago",
+                "+999999999-01-31T09:30:00Z",
+                "10m"
+            })
     void rejectsAmbiguousOrInvalidTimes(String text) {
-        assertThatThrownBy(() -> TimeArgument.parse(text, NOW)).hasMessageContainingAll(text, "expected a time with a zone");
+        assertThatThrownBy(() -> TimeArgument.parse(text, NOW))
+                .hasMessageContainingAll(text, "expected a time with a zone");
     }
 }

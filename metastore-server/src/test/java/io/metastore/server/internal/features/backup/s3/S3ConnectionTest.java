@@ -21,6 +21,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -166,16 +167,28 @@ class S3ConnectionTest {
     void readsACredentialsFileThatAppearsOrChangesLater() throws IOException {
         Files.delete(sdk.credentials);
         assertThatThrownBy(this::accessKey).hasMessageContaining("credentials");
-        Files.writeString(sdk.credentials, windows(IsolatedSdk.keys("default", "first")));
+        Files.writeString(sdk.credentials, IsolatedSdk.keys("default", "first"));
         assertThat(accessKey()).isEqualTo("first");
-        Files.writeString(sdk.credentials, windows(IsolatedSdk.keys("default", "second")), StandardCharsets.UTF_16LE);
+        Files.writeString(
+                sdk.credentials,
+                "# Ren\u00e9\r\n" + IsolatedSdk.keys("default", "second").replace("\n", "\r\n"),
+                StandardCharsets.ISO_8859_1);
         assertThat(accessKey()).isEqualTo("second");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"credentials,UTF-8", "credentials,UTF-16LE", "config,UTF-8"})
+    void namesAFileThatTheSdkCannotParse(String name, Charset charset) throws IOException {
+        Path file = Files.writeString(directory.resolve(name), windows(IsolatedSdk.keys("default", "hidden")), charset);
+
+        assertThatThrownBy(this::accessKey)
+                .hasMessageContainingAll(file.toString(), "byte order mark", "line 1")
+                .hasMessageNotContaining("hidden");
     }
 
     @Test
     void ignoresTheLetterCaseOfKeysButNotOfValues() throws IOException {
-        Files.writeString(
-                sdk.credentials, windows("[default]\nAWS_ACCESS_KEY_ID=MixedCase\nAws_Secret_Access_Key = x\n"));
+        Files.writeString(sdk.credentials, "[default]\nAWS_ACCESS_KEY_ID=MixedCase\nAws_Secret_Access_Key = x\n");
 
         assertThat(accessKey()).isEqualTo("MixedCase");
     }
@@ -196,7 +209,7 @@ class S3ConnectionTest {
         try (FakeS3 sts = new FakeS3(null)) {
             confineTo(sts);
             Files.delete(sdk.credentials);
-            Files.writeString(sdk.config, windows("""
+            Files.writeString(sdk.config, """
                     [default]
                     role_arn = second
                     source_profile = web
@@ -210,7 +223,7 @@ class S3ConnectionTest {
                     [services private]
                     sts =
                       endpoint_url = %s
-                    """.formatted(tokenFile(), sts.endpoint())));
+                    """.formatted(tokenFile(), sts.endpoint()));
             assertThat(accessKey()).isEqualTo("AssumeRole");
             assertThat(String.join("", sts.stsRequests)).containsSubsequence("=first", "=jwt&", "=second", "=outer");
             assertThat(String.join("", sts.stsRequests))

@@ -237,10 +237,6 @@
       <exclusions>
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
           <artifactId>netty-nio-client</artifactId>
         </exclusion>
       </exclusions>
@@ -253,17 +249,13 @@
       <exclusions>
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
           <artifactId>netty-nio-client</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
+      <artifactId>apache5-client</artifactId>
       <version>${awssdk.version}</version>
       <optional>true</optional>
     </dependency>
@@ -382,7 +374,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeGroupIds>software.amazon,org.reactivestreams,io.opentelemetry</excludeGroupIds>
+              <excludeGroupIds>software.amazon,org.apache.httpcomponents,org.reactivestreams,io.opentelemetry</excludeGroupIds>
               <outputDirectory>${dist.directory}/lib</outputDirectory>
             </configuration>
           </execution>
@@ -395,7 +387,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <includeGroupIds>software.amazon,org.reactivestreams</includeGroupIds>
+              <includeGroupIds>software.amazon,org.apache.httpcomponents,org.reactivestreams</includeGroupIds>
               <outputDirectory>${dist.directory}/lib/s3</outputDirectory>
             </configuration>
           </execution>

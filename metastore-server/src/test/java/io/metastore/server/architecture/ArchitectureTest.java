@@ -199,7 +199,7 @@ class ArchitectureTest {
             .resideOutsideOfPackage(INTERNAL + "features.backup.s3")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage("software.amazon..", INTERNAL + "features.backup.s3");
+            .resideInAnyPackage("software.amazon..", "org.apache.hc..", INTERNAL + "features.backup.s3");
 
     /** OpenTelemetry is optional too. The one other class that names it only carries the application's instance. */
     @ArchTest

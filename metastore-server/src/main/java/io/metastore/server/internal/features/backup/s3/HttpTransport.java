@@ -1,162 +1,87 @@
 package io.metastore.server.internal.features.backup.s3;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
-import io.metastore.server.internal.features.backup.store.Activity;
-import java.io.FilterInputStream;
+import io.metastore.internal.tls.DefaultCas;
+import io.metastore.internal.tls.Pem;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.HttpURLConnection;
-import java.net.URI;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
-import software.amazon.awssdk.http.HttpExecuteResponse;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 
 /**
- * Sends the requests to S3 and STS. A request fails when no byte has moved for a timeout, however long it takes in total.
- *
- * <p>Socket buffers and proxies hide the progress of an upload, and a store is silent while it joins the parts. The
- * timeout for such requests therefore doubles whenever it expires, and halves after a quick one.
+ * Sends the requests to S3 and STS. Uploads have their own client, because the read timeout is per client: a proxy
+ * hides the progress of an upload, and a store is silent while it joins the parts. {@link S3Upload} limits their time.
  */
 final class HttpTransport implements SdkHttpClient {
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final int CONNECT_MILLIS = 10_000;
-    private static final int MAX_FACTOR = 32;
-    private static final int LARGE_BYTES = 128 << 10;
-    private static final ScheduledThreadPoolExecutor TIMER = timer();
-
-    private final TlsSockets sockets;
     private final Proxies proxies;
-    private final Duration idleTimeout;
-    /** By HTTP method and order of magnitude of the size, so that small increments do not undo what parts need. */
-    private final Map<String, Integer> factors = new ConcurrentHashMap<>();
+    private final SdkHttpClient uploads;
+    private final SdkHttpClient others;
 
     HttpTransport(S3Settings settings, Duration idleTimeout) throws IOException {
-        this.sockets = new TlsSockets(settings);
-        this.proxies = new Proxies(settings.environment());
-        this.idleTimeout = idleTimeout;
+        proxies = new Proxies(settings.environment());
+        Apache5HttpClient.Builder client = Apache5HttpClient.builder()
+                .connectionTimeout(Duration.ofSeconds(10))
+                .expectContinueEnabled(false)
+                .useIdleConnectionReaper(false) // it would keep a replaced client from being collected
+                .proxyConfiguration(ProxyConfiguration.builder()
+                        .useEnvironmentVariableValues(false)
+                        .useSystemPropertyValues(false)
+                        .build())
+                .httpRoutePlanner(proxies)
+                .credentialsProvider(proxies.logins());
+        if (!settings.caFile().isEmpty()) {
+            client.tlsTrustManagersProvider(trust(settings)::getTrustManagers);
+        }
+        uploads = client.socketTimeout(S3Upload.timeout(idleTimeout, S3Upload.MIN_PART_BYTES))
+                .build();
+        others = client.socketTimeout(idleTimeout).build();
     }
 
-    private static ScheduledThreadPoolExecutor timer() {
-        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
-                2,
-                new ThreadFactoryBuilder()
-                        .setDaemon(true)
-                        .setNameFormat("backup-timeout-%d")
-                        .build());
-        timer.setRemoveOnCancelPolicy(true);
-        timer.setKeepAliveTime(10, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-        return timer;
+    private static TrustManagerFactory trust(S3Settings settings) throws IOException {
+        try {
+            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trust.init(DefaultCas.storeOf(Pem.certificates(settings.caBytes().toByteArray())));
+            return trust;
+        } catch (GeneralSecurityException unusable) {
+            throw new IOException(
+                    "cannot use the CA file " + settings.caFile() + ": " + unusable.getMessage(), unusable);
+        }
     }
 
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
-        return new Exchange(request);
+        SdkHttpRequest head = request.httpRequest();
+        boolean isUpload = head.method() == SdkHttpMethod.PUT
+                || (head.method() == SdkHttpMethod.POST
+                        && head.rawQueryParameters().containsKey("uploadId"));
+        try {
+            return (isUpload ? uploads : others)
+                    .prepareRequest(HttpExecuteRequest.builder()
+                            // Without this header, HttpClient offers a plain store an upgrade to TLS, which Envoy
+                            // refuses.
+                            .request(proxies.withLogin(head).toBuilder()
+                                    .putHeader("Connection", "keep-alive")
+                                    .build())
+                            .contentStreamProvider(
+                                    request.contentStreamProvider().orElse(null))
+                            .build());
+        } catch (IOException invalidProxy) {
+            throw new UncheckedIOException(invalidProxy);
+        }
     }
 
     @Override
-    public void close() {}
-
-    private final class Exchange implements ExecutableHttpRequest {
-        private final Activity sending = new Activity();
-        private final String kind;
-        private final int maxFactor;
-        private final int factor;
-        private final Duration timeout;
-        private final ExecutableHttpRequest request;
-        private volatile boolean wasSlow;
-        private volatile boolean stalled;
-
-        Exchange(HttpExecuteRequest original) {
-            SdkHttpRequest head = original.httpRequest();
-            long bytes = head.firstMatchingHeader("Content-Length")
-                    .map(Long::parseLong)
-                    .orElse(0L);
-            kind = head.method() + " " + Long.highestOneBit(bytes);
-            maxFactor = bytes >= LARGE_BYTES || head.method() == SdkHttpMethod.POST ? MAX_FACTOR : 1;
-            factor = factors.getOrDefault(kind, 1);
-            timeout = idleTimeout.multipliedBy(factor);
-            HttpExecuteRequest.Builder observed = HttpExecuteRequest.builder().request(head);
-            original.contentStreamProvider()
-                    .ifPresent(body -> observed.contentStreamProvider(() -> observe(body.newStream())));
-            request = UrlConnectionHttpClient.create(this::open).prepareRequest(observed.build());
-        }
-
-        private HttpURLConnection open(URI target) {
-            try {
-                HttpURLConnection connection = proxies.open(target);
-                connection.setConnectTimeout(CONNECT_MILLIS);
-                connection.setReadTimeout(Math.toIntExact(timeout.toMillis()));
-                connection.setInstanceFollowRedirects(false); // a redirect would take the credentials elsewhere
-                if (connection instanceof HttpsURLConnection tls) {
-                    tls.setSSLSocketFactory(sockets);
-                }
-                return connection;
-            } catch (IOException failure) {
-                throw new UncheckedIOException(failure);
-            }
-        }
-
-        /** The SDK reads more of the body whenever the socket has accepted the previous bytes. */
-        private InputStream observe(InputStream body) {
-            return new FilterInputStream(body) {
-                @Override
-                public int read(byte[] target, int from, int length) throws IOException {
-                    sending.reset();
-                    Activity.report();
-                    return super.read(target, from, length);
-                }
-            };
-        }
-
-        @Override
-        public HttpExecuteResponse call() throws IOException {
-            long period = idleTimeout.toNanos() / 16;
-            Future<?> watchdog = TIMER.scheduleWithFixedDelay(this::check, period, period, TimeUnit.NANOSECONDS);
-            try {
-                HttpExecuteResponse response = request.call();
-                if (!wasSlow) {
-                    factors.put(kind, Math.max(1, factor / 2));
-                }
-                return response;
-            } catch (IOException | RuntimeException failure) {
-                if (!stalled && !sending.isIdleFor(timeout)) {
-                    throw failure;
-                }
-                factors.put(kind, Math.min(maxFactor, 2 * factor));
-                throw new IOException("the request made no progress for " + timeout.toSeconds() + " s", failure);
-            } finally {
-                watchdog.cancel(false);
-            }
-        }
-
-        /** Sockets have no write timeout. */
-        private void check() {
-            if (sending.isIdleFor(timeout.dividedBy(4))) {
-                wasSlow = true;
-            }
-            if (sending.isIdleFor(timeout)) {
-                stalled = true;
-                abort();
-            }
-        }
-
-        @Override
-        public void abort() {
-            request.abort();
-        }
+    public void close() {
+        uploads.close();
+        others.close();
     }
 }

@@ -5,11 +5,7 @@ import com.google.common.net.InetAddresses;
 import com.google.common.primitives.Ints;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.net.Authenticator;
-import java.net.HttpURLConnection;
-import java.net.InetSocketAddress;
-import java.net.PasswordAuthentication;
-import java.net.Proxy;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
@@ -17,43 +13,63 @@ import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import org.apache.hc.client5.http.auth.AuthScope;
+import org.apache.hc.client5.http.auth.CredentialsStore;
+import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
+import org.apache.hc.client5.http.impl.auth.SystemDefaultCredentialsProvider;
+import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpHost;
+import org.apache.hc.core5.http.protocol.HttpContext;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.http.SdkHttpRequest;
 
 /** Applies {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY}, or else the JVM's proxy settings. */
-final class Proxies {
-    private static final String DISABLED_SCHEMES = "jdk.http.auth.tunneling.disabledSchemes";
-
+final class Proxies extends SystemDefaultRoutePlanner {
     private final Map<String, String> environment;
-    /** The JDK reuses a connection only with the same authenticator. */
-    private final Map<String, Authenticator> logins = new ConcurrentHashMap<>();
+    private final CredentialsStore logins = new SystemDefaultCredentialsProvider();
 
     Proxies(Map<String, String> environment) {
+        super(ProxySelector.getDefault());
         this.environment = environment;
     }
 
-    HttpURLConnection open(URI target) throws IOException {
-        URI proxy = proxyFor(target).orElse(null);
+    CredentialsStore logins() {
+        return logins;
+    }
+
+    @Override
+    protected @Nullable HttpHost determineProxy(HttpHost target, HttpContext context) throws HttpException {
+        URI proxy;
+        try {
+            proxy = proxyFor(URI.create(target.toURI())).orElse(null);
+        } catch (IOException invalid) {
+            throw new HttpException(invalid.getMessage(), invalid);
+        }
         if (proxy == null) {
-            return (HttpURLConnection) target.toURL().openConnection();
+            return super.determineProxy(target, context);
         }
-        String login = proxy.getUserInfo();
-        if (login != null) {
-            // By default the JDK refuses Basic authentication for CONNECT. It reads this before its first request.
-            System.getProperties().putIfAbsent(DISABLED_SCHEMES, "");
+        HttpHost host = new HttpHost(proxy.getHost(), proxy.getPort() < 0 ? 80 : proxy.getPort());
+        if (proxy.getUserInfo() != null) {
+            String[] login = proxy.getUserInfo().split(":", 2);
+            logins.setCredentials(
+                    new AuthScope(host),
+                    new UsernamePasswordCredentials(login[0], (login.length > 1 ? login[1] : "").toCharArray()));
         }
-        InetSocketAddress address =
-                InetSocketAddress.createUnresolved(proxy.getHost(), proxy.getPort() < 0 ? 80 : proxy.getPort());
-        HttpURLConnection connection =
-                (HttpURLConnection) target.toURL().openConnection(new Proxy(Proxy.Type.HTTP, address));
-        if (login != null && isTls(target)) {
-            connection.setAuthenticator(logins.computeIfAbsent(login, Proxies::authenticator));
-        } else if (login != null) {
-            connection.setRequestProperty(
-                    "Proxy-Authorization",
-                    "Basic " + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8)));
+        return host;
+    }
+
+    /** Without a tunnel, the login must not wait for a challenge, because that would arrive in the middle of an upload. */
+    SdkHttpRequest withLogin(SdkHttpRequest request) throws IOException {
+        URI target = request.getUri();
+        String login = proxyFor(target).map(URI::getUserInfo).orElse(null);
+        if (login == null || isTls(target)) {
+            return request;
         }
-        return connection;
+        String encoded = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+        return request.toBuilder()
+                .putHeader("Proxy-Authorization", "Basic " + encoded)
+                .build();
     }
 
     Optional<URI> proxyFor(URI target) throws IOException {
@@ -107,17 +123,5 @@ final class Proxies {
     private String variable(String name) {
         String value = environment.getOrDefault(name, "");
         return (value.isEmpty() ? environment.getOrDefault(name.toLowerCase(Locale.ROOT), "") : value).strip();
-    }
-
-    private static Authenticator authenticator(String login) {
-        String[] parts = login.split(":", 2);
-        return new Authenticator() {
-            @Override
-            protected @Nullable PasswordAuthentication getPasswordAuthentication() {
-                return getRequestorType() == RequestorType.PROXY
-                        ? new PasswordAuthentication(parts[0], (parts.length > 1 ? parts[1] : "").toCharArray())
-                        : null;
-            }
-        };
     }
 }

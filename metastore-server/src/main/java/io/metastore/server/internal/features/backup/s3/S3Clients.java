@@ -1,10 +1,13 @@
 package io.metastore.server.internal.features.backup.s3;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.metastore.server.config.S3Config;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.retry.RetryMode;
@@ -21,7 +24,23 @@ import software.amazon.awssdk.services.s3.S3Configuration;
 /** Configures the SDK for AWS and for compatible stores. */
 final class S3Clients {
 
+    /** Shared, because the SDK's default gives each client threads that outlive its replacement. */
+    private static final ScheduledThreadPoolExecutor TIMER = timer();
+
     private S3Clients() {}
+
+    private static ScheduledThreadPoolExecutor timer() {
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
+                2,
+                new ThreadFactoryBuilder()
+                        .setDaemon(true)
+                        .setNameFormat("backup-timeout-%d")
+                        .build());
+        timer.setRemoveOnCancelPolicy(true);
+        timer.setKeepAliveTime(10, TimeUnit.SECONDS);
+        timer.allowCoreThreadTimeOut(true);
+        return timer;
+    }
 
     static S3Client create(S3Settings settings, Duration idleTimeout) throws IOException {
         HttpTransport http = new HttpTransport(settings, idleTimeout);
@@ -31,7 +50,7 @@ final class S3Clients {
         Region region = config.region().isEmpty() ? defaultRegion(settings, custom) : Region.of(config.region());
 
         S3ClientBuilder client = S3Client.builder()
-                .httpClient(http)
+                .httpClientBuilder(defaults -> http) // so that it closes with the S3 client
                 .region(region)
                 .credentialsProvider(new S3Credentials(settings, region, http).provider())
                 // Compatible stores reject the default CRC trailers and chunked signing. Uploads carry Content-MD5
@@ -41,13 +60,14 @@ final class S3Clients {
                 .serviceConfiguration(S3Configuration.builder()
                         .chunkedEncodingEnabled(false)
                         .profileFile(settings.profiles())
-                        // HttpURLConnection drops the error body of a refused Expect: 100-continue.
+                        // Expect: 100-continue costs a round trip, and 3 s if a proxy ignores it.
                         .expectContinueEnabled(false)
                         .pathStyleAccessEnabled(config.addressing().equals("path")
                                 || (custom && config.addressing().equals("auto")))
                         .build())
-                .overrideConfiguration(
-                        calls -> calls.retryStrategy(RetryMode.STANDARD).defaultProfileFile(settings.profiles()));
+                .overrideConfiguration(calls -> calls.retryStrategy(RetryMode.STANDARD)
+                        .scheduledExecutorService(TIMER)
+                        .defaultProfileFile(settings.profiles()));
         endpoint.ifPresent(client::endpointOverride);
         return client.build();
     }

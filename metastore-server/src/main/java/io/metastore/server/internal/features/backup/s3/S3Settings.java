@@ -39,9 +39,10 @@ record S3Settings(
 
     /** As in the SDK, an unreadable file counts as absent: the home directory may belong to another user. */
     private static String readIfPresent(Path file) throws IOException {
-        return Files.isRegularFile(file) && Files.isReadable(file) ? new String(CredentialFiles.read(file), StandardCharsets.UTF_8) : "";
+        return Files.isRegularFile(file) && Files.isReadable(file)
+                ? new String(CredentialFiles.read(file), StandardCharsets.UTF_8)
+                : "";
     }
-
 
     /** Empty for the JVM's default trust. */
     String caFile() {
@@ -54,7 +55,8 @@ record S3Settings(
 
     ProfileFile profiles() {
         return ProfileFile.aggregator()
-                .addFile(parse(credentialsText, ProfileFile.Type.CREDENTIALS, ProfileFileLocation.credentialsFilePath()))
+                .addFile(
+                        parse(credentialsText, ProfileFile.Type.CREDENTIALS, ProfileFileLocation.credentialsFilePath()))
                 .addFile(parse(configText, ProfileFile.Type.CONFIGURATION, ProfileFileLocation.configurationFilePath()))
                 .build();
     }
@@ -62,12 +64,17 @@ record S3Settings(
     private static ProfileFile parse(String text, ProfileFile.Type type, Path file) {
         // The AWS CLI ignores the letter case of keys, and the Java SDK does not.
         String normalized = KEY.matcher(text).replaceAll(key -> key.group().toLowerCase(Locale.ROOT));
-        try { return ProfileFile.builder()
-                .content(new ByteArrayInputStream(normalized.getBytes(StandardCharsets.UTF_8)))
-                .type(type).build();
- } catch (IllegalArgumentException invalid) {
-   throw new IllegalArgumentException("the AWS SDK cannot parse %s (it expects UTF-8 without a byte order mark): %s".formatted(file, invalid.getMessage()), invalid);
- }
+        try {
+            return ProfileFile.builder()
+                    .content(new ByteArrayInputStream(normalized.getBytes(StandardCharsets.UTF_8)))
+                    .type(type)
+                    .build();
+        } catch (IllegalArgumentException invalid) {
+            throw new IllegalArgumentException(
+                    "the AWS SDK cannot parse %s (it expects UTF-8 without a byte order mark): %s"
+                            .formatted(file, invalid.getMessage()),
+                    invalid);
+        }
     }
 
     String profileName() {
@@ -90,7 +97,8 @@ record S3Settings(
         if (s3Endpoint().isPresent() || ignoresEndpoints()) {
             return;
         }
-        if (get("aws.configFile", "AWS_CONFIG_FILE").isPresent() && !Files.isReadable(ProfileFileLocation.configurationFilePath())) {
+        if (get("aws.configFile", "AWS_CONFIG_FILE").isPresent()
+                && !Files.isReadable(ProfileFileLocation.configurationFilePath())) {
             throw new IOException("AWS_CONFIG_FILE is not readable, and may set the endpoint");
         }
         if (!profileName().equals("default")

@@ -73,6 +73,10 @@ public final class S3Storage implements BackupStorage {
         return new S3Location(this, config.key());
     }
 
+    Duration idleTimeout() {
+        return idleTimeout;
+    }
+
     S3Config config() {
         return config;
     }
@@ -212,7 +216,7 @@ public final class S3Storage implements BackupStorage {
             S3Settings current = S3Settings.read(config, environment);
             if (!current.equals(settings)) {
                 current.requireEndpoints(settings);
-                // The previous client may be in use. It owns no threads or connections, so it is not closed.
+                // The previous client may be in use. It owns no threads, and the garbage collector closes its sockets.
                 client = S3Clients.create(current, idleTimeout);
                 settings = current;
             }

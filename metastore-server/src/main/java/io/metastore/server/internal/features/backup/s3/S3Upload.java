@@ -7,15 +7,20 @@ import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
+import io.metastore.server.internal.features.backup.store.Activity;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;
 import io.metastore.server.internal.features.backup.store.Upload;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -26,7 +31,9 @@ import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 /** Writes an object with one request, or as a multipart upload if it is large. It holds one part in memory. */
 final class S3Upload implements Upload {
     /** S3's minimum for every part but the last. */
-    private static final int MIN_PART_BYTES = 5 << 20;
+    static final int MIN_PART_BYTES = 5 << 20;
+    /** The slowest supported link sends this much per idle timeout. */
+    private static final int MIN_BYTES_PER_TIMEOUT = 160 << 10;
     /** Fewer than the 10,000 parts that S3 allows, because the expected size is approximate. */
     private static final int PLANNED_PARTS = 9_900;
     /** The smallest usual send buffer. A body that fits is written before the store can close the connection. */
@@ -56,6 +63,17 @@ final class S3Upload implements Upload {
 
     static int partBytes(long expectedBytes) {
         return Math.toIntExact(Math.max(MIN_PART_BYTES, expectedBytes / PLANNED_PARTS));
+    }
+
+    /** The limit for one attempt to send a body. Sockets have no write timeout. */
+    static Duration timeout(Duration idleTimeout, int bytes) {
+        return idleTimeout.plus(idleTimeout.multipliedBy(bytes).dividedBy(MIN_BYTES_PER_TIMEOUT));
+    }
+
+    private AwsRequestOverrideConfiguration timeoutFor(int bytes) {
+        return AwsRequestOverrideConfiguration.builder()
+                .apiCallAttemptTimeout(timeout(storage.idleTimeout(), bytes))
+                .build();
     }
 
     @Override
@@ -91,6 +109,7 @@ final class S3Upload implements Upload {
                                         .key(object.key())
                                         .uploadId(uploadId)
                                         .partNumber(number)
+                                        .overrideConfiguration(timeoutFor(pending.size()))
                                         .checksumCRC32(crc32())
                                         .contentMD5(md5()),
                                 body()))
@@ -125,6 +144,7 @@ final class S3Upload implements Upload {
                     (s3, condition) -> s3.completeMultipartUpload(complete -> complete.bucket(object.bucket())
                             .key(object.key())
                             .ifNoneMatch(condition)
+                            .overrideConfiguration(timeoutFor(partBytes))
                             .uploadId(uploadId)
                             .multipartUpload(upload -> upload.parts(parts))));
         } catch (StoreUnavailableException failure) {
@@ -140,7 +160,7 @@ final class S3Upload implements Upload {
 
     /**
      * Returns false if a large request got no response. A store may refuse a request and close the connection without
-     * reading the body, and the JDK then hides the status. A multipart upload sends the condition in a small request.
+     * reading the body, and the failed write then hides the status. A multipart upload sends the condition in a small request.
      */
     private boolean putWhole(boolean isNew) throws IOException {
         try {
@@ -160,6 +180,7 @@ final class S3Upload implements Upload {
                     put -> put.bucket(object.bucket())
                             .key(object.key())
                             .ifNoneMatch(condition)
+                            .overrideConfiguration(timeoutFor(pending.size()))
                             .serverSideEncryption(encryption)
                             .ssekmsKeyId(kmsKeyId)
                             .checksumCRC32(crc32())
@@ -180,7 +201,18 @@ final class S3Upload implements Upload {
     }
 
     private RequestBody body() {
-        return RequestBody.fromContentProvider(pending::newInput, pending.size(), "application/octet-stream");
+        return RequestBody.fromContentProvider(this::content, pending.size(), "application/octet-stream");
+    }
+
+    /** The client reads more of the body whenever the socket has accepted the previous bytes. */
+    private InputStream content() {
+        return new FilterInputStream(pending.newInput()) {
+            @Override
+            public int read(byte[] target, int from, int length) throws IOException {
+                Activity.report();
+                return super.read(target, from, length);
+            }
+        };
     }
 
     @SuppressWarnings("deprecation") // the protocol prescribes MD5

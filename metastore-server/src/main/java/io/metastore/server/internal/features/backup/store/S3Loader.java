@@ -11,7 +11,7 @@ final class S3Loader {
     private static final String PACKAGE = "io.metastore.server.internal.features.backup.s3.";
     private static final List<String> SDK = List.of(
             "software/amazon/awssdk/services/s3/S3Client.class",
-            "software/amazon/awssdk/http/urlconnection/UrlConnectionHttpClient.class");
+            "software/amazon/awssdk/http/apache5/Apache5HttpClient.class");
 
     private S3Loader() {}
 
@@ -19,7 +19,7 @@ final class S3Loader {
         ClassLoader loader = LibraryLoader.find("s3", PACKAGE, SDK);
         if (loader == null) {
             throw new IOException(
-                    "s3:// needs software.amazon.awssdk:s3 and url-connection-client on the class path or in lib/s3");
+                    "s3:// needs software.amazon.awssdk:s3 and apache5-client on the class path or in lib/s3");
         }
         try {
             return Class.forName(PACKAGE + "S3Storage", true, loader)

@@ -1,8 +1,10 @@
 package io.metastore.server.internal.features.backup.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.Headers;
 import io.metastore.server.config.S3Config;
 import io.metastore.server.internal.features.backup.store.BackupStorage;
 import io.metastore.server.internal.features.backup.store.Upload;
@@ -15,6 +17,7 @@ import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -26,13 +29,17 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.bouncycastle.asn1.x509.GeneralName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +58,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 class S3ConnectionTest {
     private static final int PART_BYTES = 5 << 20;
+    private static final String LOGIN = "Basic dXNlcjpwYXNz";
 
     @TempDir
     Path directory;
@@ -65,15 +73,18 @@ class S3ConnectionTest {
     void start() throws IOException {
         sdk = new IsolatedSdk(directory);
         ca = new TestCa(directory, "store");
-        TestCa.Issued issued = ca.issue("s3");
-        s3 = new FakeS3(((JdkSslContext) SslContextBuilder.forServer(
+        s3 = storeWith(ca.issue("s3"));
+        environment.put("AWS_CA_BUNDLE", ca.certificate().toString());
+        environment.put("AWS_ENDPOINT_URL", s3.endpoint());
+        storage = s3.open(HttpTransport.IDLE_TIMEOUT, environment);
+    }
+
+    private static FakeS3 storeWith(TestCa.Issued issued) throws IOException {
+        return new FakeS3(((JdkSslContext) SslContextBuilder.forServer(
                                 issued.certificate().toFile(), issued.key().toFile())
                         .sslProvider(SslProvider.JDK)
                         .build())
                 .context());
-        environment.put("AWS_CA_BUNDLE", ca.certificate().toString());
-        environment.put("AWS_ENDPOINT_URL", s3.endpoint());
-        storage = s3.open(HttpTransport.IDLE_TIMEOUT, environment);
     }
 
     @AfterEach
@@ -92,7 +103,21 @@ class S3ConnectionTest {
             }
             return 0;
         };
-        upload(Duration.ofSeconds(1));
+        upload(Duration.ofMillis(250));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PUT", "GET"})
+    void failsIfTheStoreNeverResponds(String method) {
+        s3.rule = (exchange, key) -> {
+            new CountDownLatch(1).await();
+            return 0;
+        };
+        try (BackupStorage impatient = s3.open(Duration.ofMillis(250), environment)) {
+            ThrowingCallable request =
+                    method.equals("PUT") ? () -> impatient.root().write(new byte[1]) : impatient.root()::list;
+            assertThatThrownBy(request).hasMessageMatching("(?s).*(timeout|timed out).*");
+        }
     }
 
     @ParameterizedTest
@@ -146,6 +171,26 @@ class S3ConnectionTest {
             impatient.root().write(new byte[PART_BYTES]);
         }
         assertThat(s3.objects.get("f")).hasSize(PART_BYTES);
+    }
+
+    @Test
+    void downloadsThatAreClosedEarlyDoNotExhaustThePool() throws IOException {
+        s3.objects.put("p/f", new byte[1 << 20]);
+        for (int i = 0; i < 60; i++) { // the pool has 50 connections
+            try (InputStream download = storage.root().resolve("f").open(0)) {
+                assertThat(download.read()).isZero();
+            }
+        }
+    }
+
+    @Test
+    void refusesACertificateForAnotherHost() throws IOException {
+        try (FakeS3 other = storeWith(ca.issueFor("other", new GeneralName(GeneralName.dNSName, "other.test")));
+                BackupStorage misled = other.open(HttpTransport.IDLE_TIMEOUT, environment)) {
+            assertThatThrownBy(() -> misled.root().write(new byte[1]))
+                    .hasMessageContaining("subject alternative names");
+            assertThat(other.objects).isEmpty();
+        }
     }
 
     @Test
@@ -295,9 +340,40 @@ class S3ConnectionTest {
     }
 
     @Test
-    void tunnelsThroughTheHttpsProxy() throws Exception {
+    void sendsTheLoginToAPlainProxyWithoutAChallenge() throws IOException {
+        try (FakeS3 proxy = new FakeS3(null);
+                FakeS3 store = new FakeS3(null);
+                BackupStorage plain = store.open(
+                        HttpTransport.IDLE_TIMEOUT, Map.of("HTTP_PROXY", "user:pass@127.0.0.1:" + proxy.port()))) {
+            List<Headers> requests = new CopyOnWriteArrayList<>();
+            proxy.rule = (exchange, key) -> {
+                requests.add(exchange.getRequestHeaders());
+                return 0;
+            };
+            plain.root().write(new byte[1]);
+            plain.root().list();
+
+            assertThat(requests)
+                    .extracting(head -> head.getFirst("Proxy-Authorization"))
+                    .containsExactly(LOGIN, LOGIN);
+        }
+    }
+
+    /** Envoy refuses a request that offers an upgrade to TLS, which HttpClient does by default. */
+    @Test
+    void offersAPlainStoreNoUpgrade() throws IOException {
+        try (FakeS3 store = new FakeS3(null);
+                BackupStorage plain = store.open(HttpTransport.IDLE_TIMEOUT, Map.of())) {
+            store.rule = (exchange, key) -> exchange.getRequestHeaders().containsKey("Upgrade") ? 403 : 0;
+
+            assertThatCode(plain.root()::list).doesNotThrowAnyException();
+        }
+    }
+
+    @Test
+    void tunnelsThroughTheHttpsProxyWithItsLogin() throws Exception {
         try (ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            environment.put("https_proxy", "127.0.0.1:" + proxy.getLocalPort());
+            environment.put("https_proxy", "user:pass@127.0.0.1:" + proxy.getLocalPort());
             FutureTask<String> request = new FutureTask<>(this::accessKey);
             new Thread(request).start();
             proxy.setSoTimeout(60_000);
@@ -307,6 +383,11 @@ class S3ConnectionTest {
                         new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.UTF_8));
                 assertThat(head.lines().takeWhile(line -> !line.isEmpty()))
                         .contains("CONNECT 127.0.0.1:" + s3.port() + " HTTP/1.1");
+                client.getOutputStream()
+                        .write(
+                                "HTTP/1.1 407 Login\r\nProxy-Authenticate: Basic realm=\"r\"\r\nContent-Length: 0\r\n\r\n"
+                                        .getBytes(StandardCharsets.UTF_8));
+                assertThat(head.lines().takeWhile(line -> !line.isEmpty())).contains("Proxy-Authorization: " + LOGIN);
                 client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.UTF_8));
                 new Thread(new FutureTask<>(() -> client.getInputStream().transferTo(store.getOutputStream()))).start();
                 new Thread(new FutureTask<>(() -> store.getInputStream().transferTo(client.getOutputStream()))).start();

@@ -90,11 +90,14 @@ public final class ClusterPeers {
                         || history.precedesForce()
                         || seat.former().stream().anyMatch(member -> !members.wasRemoved(member.id())));
 
-        // The list can lag behind the log until the member has caught up.
+        // The list can lag behind the log until the member has caught up. The flags may name members that are long
+        // gone.
+        List<Member> expected = stored.isEmpty() ? contacts : stored;
         BooleanSupplier alone = () -> members.members().stream().allMatch(member -> member.id() == self)
                 && (caughtUp.isDone()
                         || (!exits.dataLoss().hadOthersInLog()
-                                && contacts.stream().allMatch(contact -> contact.id() == self)));
+                                && expected.stream()
+                                        .allMatch(peer -> peer.id() == self || members.wasRemoved(peer.id()))));
         View view = new View(
                 state,
                 seat,

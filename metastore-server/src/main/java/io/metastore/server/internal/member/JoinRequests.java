@@ -3,6 +3,7 @@ package io.metastore.server.internal.member;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.internal.concurrent.Completions;
+import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Replica;
@@ -28,6 +29,7 @@ public final class JoinRequests {
 
     private final boolean automatic;
     private final boolean clientsNeedCertificates;
+    private final InitialCluster initial;
     private final int maxLearners;
 
     /** Requests are not queued, because a late one could replace the member that an earlier one has added. */
@@ -38,6 +40,7 @@ public final class JoinRequests {
     public JoinRequests(ServerConfig config) {
         this.automatic = config.initialCluster().automatic();
         this.clientsNeedCertificates = config.front().tls().requiresClientCertificate();
+        this.initial = config.initialCluster();
         this.maxLearners = config.maxLearners();
     }
 
@@ -82,7 +85,7 @@ public final class JoinRequests {
         JoinRule rule = new JoinRule(
                 automatic,
                 verified || !replica.state().auth().state().enabled(),
-                verified || !clientsNeedCertificates,
+                verified || !clientsNeedCertificates || JoinRule.isListedIn(initial, joiner),
                 maxLearners,
                 id -> id == replica.memberId() || replica.peers().isConnected(id),
                 now.membership::isReady);

@@ -1,6 +1,9 @@
 package io.metastore.server.internal.member;
 
+import io.metastore.server.config.InitialCluster;
+import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
+import java.net.URI;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongPredicate;
@@ -10,7 +13,7 @@ import java.util.function.LongPredicate;
  *
  * @param automatic whether the leader runs with {@code --initial-cluster-state=auto}
  * @param trusted whether auth is disabled, or the caller has a verified certificate
- * @param admitsNewNames whether clients need no certificate, or the caller has a verified one
+ * @param admitsNewNames whether clients need no certificate, the caller has a verified one, or the leader's flags list it
  * @param running whether a member is the leader or connected to it
  * @param caughtUp whether a learner has nearly all of the log
  */
@@ -80,6 +83,12 @@ record JoinRule(
      */
     static boolean isReservedFor(Member member, Member joiner) {
         return !member.hasStarted() && hasSameUrls(member, joiner);
+    }
+
+    /** Such a joiner is expected although the member list lacks it, as after a force or an interrupted replacement. */
+    static boolean isListedIn(InitialCluster initial, Member joiner) {
+        List<URI> listed = initial.peerUrlsByName().get(joiner.name());
+        return listed != null && Set.copyOf(listed).equals(Set.copyOf(PeerUrls.of(joiner)));
     }
 
     private static boolean hasSameUrls(Member member, Member joiner) {

@@ -2,6 +2,7 @@ package io.metastore.server.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.config.InitialCluster;
 import io.metastore.storage.cluster.Member;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,18 @@ class JoinRuleTest {
     void listedMemberIsReplacedAndAnAddedOneJoins() {
         assertThat(join("b")).isEqualTo(new JoinRule.Add(2));
         assertThat(join("c")).isEqualTo(new JoinRule.Reuse(3));
+    }
+
+    @Test
+    void flagsVouchOnlyForANameAtItsOwnUrl() throws Exception {
+        InitialCluster flags = InitialCluster.of("a=http://a:1,d=http://d:1", "token");
+
+        assertThat(JoinRule.isListedIn(flags, new Member(0, "d", List.of("http://d:1"), List.of(), true)))
+                .isTrue();
+        assertThat(JoinRule.isListedIn(flags, new Member(0, "d", List.of("http://e:1"), List.of(), true)))
+                .isFalse();
+        assertThat(JoinRule.isListedIn(flags, new Member(0, "e", List.of("http://d:1"), List.of(), true)))
+                .isFalse();
     }
 
     private static JoinRule.Decision join(String name) {

@@ -26,6 +26,9 @@ public class Handshake {
 
     static final String OLD_CALLER = "the caller runs " + OLD_BUILD;
 
+    static final Status NO_MEMBER = Status.UNAVAILABLE.withDescription(
+            "the caller is no member of this cluster; add it with etcdctl member add");
+
     /** The reasons for a closed connection that a caller acts on. */
     public enum Kind {
         REMOVED,
@@ -141,13 +144,16 @@ public class Handshake {
         if (caller.toUrl() == null) {
             return Status.FAILED_PRECONDITION.withDescription(OLD_CALLER);
         }
-        // A member with peers may have missed the addition of its caller. This comes last, so that the reports above
-        // still arrive.
-        if (cluster.isAlone() && !kept.contains(caller.from())) {
-            return Status.UNAVAILABLE.withDescription(
-                    "the caller is no member of this cluster; add it with etcdctl member add");
+        // This comes last, so that the reports above still arrive.
+        if (isStranger(caller.from())) {
+            return NO_MEMBER;
         }
         return null;
+    }
+
+    /** A member with peers may have missed the addition of its caller, so only a sole member knows a stranger. */
+    boolean isStranger(long caller) {
+        return cluster.isAlone() && !cluster.wasRemoved(caller);
     }
 
     private Status refuseOtherHistory(PeerHeaders caller, @Nullable HistoryClaim own) {

@@ -177,7 +177,13 @@ final class PeerListener implements AutoCloseable {
     }
 
     void tick() {
-        streams.keySet().forEach(InboundStream.Wire::tick);
+        streams.forEach((wire, caller) -> {
+            if (handshake.isStranger(caller.member())) {
+                wire.close(Handshake.NO_MEMBER); // it connected while this member had peers
+            } else {
+                wire.tick();
+            }
+        });
     }
 
     /**

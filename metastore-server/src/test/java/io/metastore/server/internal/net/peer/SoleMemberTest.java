@@ -6,6 +6,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.config.Flag;
@@ -56,6 +57,21 @@ class SoleMemberTest {
                         Duration.ofSeconds(20),
                         () -> "a connection",
                         () -> added.connectedFor(ids.getMemberId()) != null);
+            }
+
+            try (PeerNetwork stranger = caller(1, ids)) {
+                Eventually.await(
+                        Duration.ofSeconds(20),
+                        () -> "a connection",
+                        () -> stranger.connectedFor(ids.getMemberId()) != null);
+
+                var unused = ClusterGrpc.newBlockingStub(member.channel())
+                        .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
+
+                Eventually.await(
+                        Duration.ofSeconds(20),
+                        () -> "its end",
+                        () -> stranger.connectedFor(ids.getMemberId()) == null);
             }
         }
     }

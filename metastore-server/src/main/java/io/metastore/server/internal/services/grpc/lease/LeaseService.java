@@ -282,7 +282,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         CompletableFuture<AuthState> allowed = checked(parts.readers, caller, permit -> permit.refusalToSeeLease(id));
         return allowed.thenCompose(auth -> parts.authority
                 .timeToLive(id)
-                .thenCompose(known -> readOn(parts.readers, () -> timeToLive(request, known)))
+                .thenCompose(
+                        known -> readOn(parts.readers, () -> withKeys(timeToLive(request, known), known, auth, caller)))
                 .thenApply(response -> {
                     if (auth.enabled()) {
                         parts.access.requireUnchangedSince(auth);
@@ -292,20 +293,32 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     private LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request, LeaseTime time) {
-        LeaseTimeToLiveResponse.Builder response = LeaseTimeToLiveResponse.newBuilder()
+        return LeaseTimeToLiveResponse.newBuilder()
                 .setHeader(header())
                 .setID(request.getID())
                 .setTTL(time.ttlSeconds())
-                .setGrantedTTL(time.grantedSeconds());
-        if (request.getKeys() && !time.equals(LeaseTime.UNKNOWN)) {
-            long bytes = 0;
-            for (Key key : parts.lessor.scanKeys(request.getID())) {
-                bytes += LISTED_KEY_BYTES + key.length();
-                if (bytes > parts.maxResponseBytes) {
-                    throw new ResponseTooLargeException(bytes, parts.maxResponseBytes);
-                }
-                response.addKeys(com.google.protobuf.ByteString.copyFrom(key.bytes()));
+                .setGrantedTTL(time.grantedSeconds())
+                .build();
+    }
+
+    /** Authorizes each key as it is listed, because the lease may have gained keys since the call's first check. */
+    private LeaseTimeToLiveResponse withKeys(
+            LeaseTimeToLiveResponse lease, LeaseTime time, AuthState auth, Credentials credentials) {
+        if (time.equals(LeaseTime.UNKNOWN)) {
+            return lease;
+        }
+        String user = auth.enabled() ? parts.access.callerOf(credentials, auth).user() : "";
+        LeaseTimeToLiveResponse.Builder response = lease.toBuilder();
+        long bytes = 0;
+        for (Key key : parts.lessor.scanKeys(lease.getID())) {
+            if (!auth.mayRead(user, KeyRange.ofKey(key))) {
+                throw EtcdError.PERMISSION_DENIED.exception();
             }
+            bytes += LISTED_KEY_BYTES + key.length();
+            if (bytes > parts.maxResponseBytes) {
+                throw new ResponseTooLargeException(bytes, parts.maxResponseBytes);
+            }
+            response.addKeys(com.google.protobuf.ByteString.copyFrom(key.bytes()));
         }
         return response.build();
     }

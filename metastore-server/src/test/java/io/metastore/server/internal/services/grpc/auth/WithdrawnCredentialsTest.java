@@ -25,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -135,6 +136,33 @@ class WithdrawnCredentialsTest {
                                 .build())
                         .getGrantedTTL())
                 .isEqualTo(600);
+    }
+
+    @Test
+    void keyThatIsAttachedDuringACallIsNotListedToATenant() {
+        var alice = LeaseGrpc.newBlockingStub(users.alice());
+        var root = KVGrpc.newBlockingStub(users.root());
+        long lease = grant(users.root());
+        PutRequest detach = PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("private"))
+                .build();
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 200; i++) {
+                var unused =
+                        root.put(i % 2 == 0 ? detach.toBuilder().setLease(lease).build() : detach);
+            }
+        });
+        var request =
+                LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build();
+
+        while (!writer.isDone()) {
+            assertThat(failure(() -> assertThat(alice.leaseTimeToLive(request).getKeysList())
+                            .isEmpty()))
+                    .matches("OK|PERMISSION_DENIED.*");
+        }
+
+        writer.join();
+        assertThat(alice.leaseTimeToLive(request).getGrantedTTL()).isEqualTo(600);
     }
 
     private void addWithHash(String name, String password) {

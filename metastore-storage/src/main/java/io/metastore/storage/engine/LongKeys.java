@@ -67,10 +67,11 @@ final class LongKeys {
     /** A failure here must not fail a write that has succeeded. Reads and writes report a broken disk themselves. */
     private synchronized void check(boolean mayMerge) {
         try {
-            if (adapt() > limitBytes && mayMerge) {
-                long merged = merge();
-                if (merged > fullBytes) {
-                    merged = merge(); // the first pass cuts its files where the old ones ended
+            // A defragmentation merges the files too, so the next check follows it.
+            if (adapt() > limitBytes && mayMerge && tryMerge()) {
+                long merged = adapt();
+                if (merged > fullBytes && tryMerge()) {
+                    merged = adapt(); // the first pass cuts its files where the old ones ended
                 }
                 full = merged > fullBytes;
                 if (full) {
@@ -85,11 +86,13 @@ final class LongKeys {
         }
     }
 
-    private long merge() throws RocksDBException, ReflectiveOperationException {
+    private boolean tryMerge() throws RocksDBException {
         for (Bucket bucket : adaptedTo.keySet()) {
-            database.merge(bucket);
+            if (!database.tryMerge(bucket)) {
+                return false;
+            }
         }
-        return adapt();
+        return true;
     }
 
     /** Adapts the families that need it, and returns the memory for the keys of all files. */

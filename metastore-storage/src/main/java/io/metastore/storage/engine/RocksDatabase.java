@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
@@ -55,6 +57,7 @@ final class RocksDatabase implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDatabase.class);
 
     private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
+    private final Lock rewriting = new ReentrantLock();
     private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Bucket.maxId() + 1];
     private final Path directory;
     final RocksDB db;
@@ -149,7 +152,8 @@ final class RocksDatabase implements AutoCloseable {
      *
      * @param freeBytes the free disk space
      */
-    synchronized void compact(LongSupplier freeBytes) throws RocksDBException {
+    void compact(LongSupplier freeBytes) throws RocksDBException {
+        rewriting.lock();
         try {
             pace(DiskPace.GENTLE);
             for (Bucket bucket : Bucket.values()) {
@@ -161,15 +165,31 @@ final class RocksDatabase implements AutoCloseable {
                 collectBlobs(family(bucket), freeBytes.getAsLong());
             }
         } finally {
-            pace(DiskPace.FULL);
+            try {
+                pace(DiskPace.FULL);
+            } finally {
+                rewriting.unlock();
+            }
         }
     }
 
-    /** Rewrites a family into as few files as possible, unless that could fill the disk. */
-    synchronized void merge(Bucket bucket) throws RocksDBException {
-        if (2 * db.getLongProperty(family(bucket), "rocksdb.live-sst-files-size")
-                < directory.toFile().getUsableSpace()) {
-            rewrite(family(bucket));
+    /**
+     * Rewrites a family into as few files as possible, unless that could fill the disk.
+     *
+     * @return false if {@link #compact} is running, for which the writer must not wait
+     */
+    boolean tryMerge(Bucket bucket) throws RocksDBException {
+        if (!rewriting.tryLock()) {
+            return false;
+        }
+        try {
+            if (2 * db.getLongProperty(family(bucket), "rocksdb.live-sst-files-size")
+                    < directory.toFile().getUsableSpace()) {
+                rewrite(family(bucket));
+            }
+            return true;
+        } finally {
+            rewriting.unlock();
         }
     }
 

@@ -27,7 +27,6 @@ public final class RaftRetries {
             "Check connection[",
             "no connection to member",
             "Raft has not started",
-            "not there yet", // the same status from an older release
             "Peer id not found",
             "state=Destroyed");
 

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class LeaderCheck {
-    /** Not in jraft's messages, so earlier releases ignore it. */
+    /** A field number that jraft's messages do not use. */
     private static final int ELECTIONS_FIELD = 1000;
 
     private final Supplier<AppliedMark.Entry> lastApplied;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the leader append one membership change at a time, so that it checks each against all earlier ones. The check cannot
- * be part of applying the entry, because members of earlier releases would apply the same log differently. Thread-safe.
+ * be part of applying the entry, because members that run c54203ad would apply the same log differently. Thread-safe.
  */
 public class MembershipOrder {
     /** The leader's check of a change against its current state. */
@@ -53,7 +53,7 @@ public class MembershipOrder {
     public @Nullable PeerException refusal(List<Command> entry, Leadership leader) {
         List<Command> changes = entry.stream().filter(MembershipOrder::isChange).toList();
         if (changes.size() > 1) {
-            return refused(EtcdError.UNHEALTHY); // only earlier releases batch them
+            return refused(EtcdError.UNHEALTHY); // each change needs an entry of its own
         }
         Rule check = rule;
         InFlight claim = new InFlight(entry, leader.term());

@@ -28,7 +28,7 @@ class RaftRetryFilterTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"Raft has not started,DENY", "not there yet,DENY", "checksum mismatch,NEUTRAL"})
+    @CsvSource({"Raft has not started,DENY", "checksum mismatch,NEUTRAL"})
     void failedRpcIsRoutineWhileThePeerStarts(String status, FilterReply expected) {
         Logger logger = new LoggerContext().getLogger("com.alipay.sofa.jraft.core.Replicator");
 

@@ -31,7 +31,7 @@ class LongKeysTest {
             for (int i = 0; i < 2000; i++) {
                 database.db.put(family, database.writes, withSharedPrefix(16_000, i * 7 % 2000), new byte[1]);
             }
-            database.merge(Bucket.KV);
+            database.tryMerge(Bucket.KV);
 
             assertThat(database.db.getPropertiesOfAllTables(family).values())
                     .isNotEmpty()
@@ -55,7 +55,7 @@ class LongKeysTest {
                             .mapToLong(file -> file.smallestKey().length + file.largestKey().length)
                             .sum())
                     .isLessThan(16L * LARGEST);
-            database.merge(Bucket.KV);
+            database.tryMerge(Bucket.KV);
             assertThat(database.db.getPropertiesOfAllTables(database.family(Bucket.KV)))
                     .hasSize(1);
         }
@@ -89,7 +89,7 @@ class LongKeysTest {
             put(engine, incompressible(0));
         }
         try (RocksDatabase database = RocksDatabase.open(directory, SMALL)) {
-            database.merge(Bucket.KV);
+            database.tryMerge(Bucket.KV);
 
             assertThat(database.db.getPropertiesOfAllTables(database.family(Bucket.KV)).values().stream()
                             .mapToLong(TableProperties::getNumDataBlocks)

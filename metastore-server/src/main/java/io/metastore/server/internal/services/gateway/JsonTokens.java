@@ -87,8 +87,7 @@ final class JsonTokens {
         if (tokenTo - tokenFrom > MAX_TEXT_BYTES) {
             return "";
         }
-        ByteBuffer content = content();
-        return new String(content.array(), content.position(), content.remaining(), StandardCharsets.UTF_8);
+        return StandardCharsets.UTF_8.decode(content()).toString();
     }
 
     /** The string that was read last, in UTF-8. It shares the body's array unless it has escapes. */

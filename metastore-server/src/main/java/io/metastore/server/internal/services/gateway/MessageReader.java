@@ -196,6 +196,7 @@ final class MessageReader {
     }
 
     /** Returns null if the text is not valid base64. */
+    @SuppressWarnings("ByteBufferBackingArray") // JsonTokens wraps whole arrays, so positions are array indexes
     private static @Nullable ByteBuffer base64(ByteBuffer text) {
         boolean padded = text.remaining() % 4 == 0;
         boolean urlSafe = false;

@@ -83,7 +83,11 @@ public record Request<Q extends MessageLite>(
         return marshaller(type, prototype, true);
     }
 
-    /** @param aliasing false if the member may keep a byte field, which would then pin the whole request */
+    /**
+     * Reads the requests of a method of this type.
+     *
+     * @param aliasing false if the member may keep a byte field, which would then pin the whole request
+     */
     public static <Q extends MessageLite> MethodDescriptor.Marshaller<Request<Q>> marshaller(
             MethodType type, Q prototype, boolean aliasing) {
         @SuppressWarnings("unchecked") // a message's parser returns the same type

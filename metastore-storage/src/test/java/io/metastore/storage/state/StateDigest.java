@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.StreamSupport;
 
 /** The replicated state, summarized for comparison between members and with the model. */
 record StateDigest(
@@ -24,7 +25,9 @@ record StateDigest(
             leases.put(
                     lease.id(),
                     lease.ttlSeconds() + "/" + lease.remainingSeconds() + " "
-                            + state.leases().scanKeys(lease.id()));
+                            + StreamSupport.stream(
+                                            state.leases().scanKeys(lease.id()).spliterator(), false)
+                                    .toList());
         }
         return new StateDigest(
                 state.store().currentRevision(),

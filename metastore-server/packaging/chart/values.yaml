@@ -104,5 +104,5 @@ restore:
   backup: ""
   # The timeline's number or ID from "metastore backup list", if the backup holds several clusters.
   timeline: ""
-  # Such as --bump-revision=1000000000 and --mark-compacted.
+  # Such as --skip-hash-check.
   extraArgs: []

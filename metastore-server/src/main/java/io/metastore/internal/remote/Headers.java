@@ -2,11 +2,15 @@ package io.metastore.internal.remote;
 
 import io.grpc.Metadata;
 
-/** etcd's request headers. */
+/** The gRPC headers that clients and members exchange. */
 public final class Headers {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> REQUIRE_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** The ID of the cluster's history, which a member sends in the response headers of a watch stream. */
+    public static final Metadata.Key<String> HISTORY =
+            Metadata.Key.of("metastore-history", Metadata.ASCII_STRING_MARSHALLER);
 
     private Headers() {}
 

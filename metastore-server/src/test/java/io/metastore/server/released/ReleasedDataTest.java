@@ -110,7 +110,12 @@ class ReleasedDataTest {
         String backup = directory.resolve("backup").toString();
 
         backup("verify", backup);
-        backup("restore", backup, "--to-revision=23", "--data-dir=" + directory.resolve("restored"));
+        backup(
+                "restore",
+                backup,
+                "--to-revision=23",
+                "--bump-revision=0",
+                "--data-dir=" + directory.resolve("restored"));
 
         Map<String, String> expected = expected(restored);
         withMember("restored", engine, channel -> assertThat(state(channel)).isEqualTo(expected));

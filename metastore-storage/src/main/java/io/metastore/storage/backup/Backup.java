@@ -18,6 +18,8 @@ import io.metastore.storage.internal.StandbyRows;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.HistoryWalk;
 import io.metastore.storage.mvcc.RevisionBump;
+import io.metastore.storage.mvcc.RevisionGaps;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -31,6 +33,9 @@ import java.util.function.Supplier;
 public final class Backup implements AutoCloseable {
     /** The bucket that maps the applied index to the lineage, both as 8 bytes. etcd ignores it. */
     public static final String LINEAGE_BUCKET = "metastore_lineage";
+
+    /** The bucket that maps the applied index to the bounds of the {@link RevisionGaps}, each as 8 bytes. etcd ignores it. */
+    static final String GAPS_BUCKET = "metastore_gaps";
 
     private static final byte[] NOTHING = {};
 
@@ -180,6 +185,14 @@ public final class Backup implements AutoCloseable {
                 table(EtcdSchema.AUTH, settings),
                 table(EtcdSchema.AUTH_USERS, users),
                 table(EtcdSchema.AUTH_ROLES, roles)));
+        long[] bounds = RevisionGaps.read(state).bounds();
+        if (bounds.length > 0) {
+            ByteBuffer encoded = ByteBuffer.allocate(bounds.length * Long.BYTES);
+            encoded.asLongBuffer().put(bounds);
+            SortedMap<byte[], byte[]> gaps = TableEntries.newTable();
+            gaps.put(EtcdSchema.number(index), encoded.array());
+            buckets.add(table(GAPS_BUCKET, gaps));
+        }
         if (StandbyRows.decode(state.get(Bucket.META, StandbyRows.stateKey())).getActive()) {
             buckets.add(BoltBucket.measured(
                     StandbyRows.BACKUP_BUCKET,

@@ -10,13 +10,16 @@ import io.metastore.storage.bolt.BoltVisitor;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.Revision;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes the buckets of an etcd database. Each method reads only the buckets that it needs. Not thread-safe. */
@@ -59,6 +62,23 @@ public final class EtcdSnapshotReader {
         Map<String, byte[]> meta = table(EtcdSchema.META);
         long finished = markOf(meta.get(EtcdSchema.FINISHED_COMPACTION));
         return new CompactionMarks(Math.max(finished, markOf(meta.get(EtcdSchema.SCHEDULED_COMPACTION))), finished);
+    }
+
+    /** etcd keeps the bucket when it restores a snapshot, and may then fill a gap. So the bucket counts only at its own index. */
+    public RevisionGaps gaps() throws IOException {
+        byte[] index = table(EtcdSchema.META).get(EtcdSchema.CONSISTENT_INDEX);
+        LongStream.Builder bounds = LongStream.builder();
+        walk(Backup.GAPS_BUCKET, (key, value) -> {
+            LongBuffer numbers = ByteBuffer.wrap(value).asLongBuffer();
+            while (Arrays.equals(key, index) && numbers.hasRemaining()) {
+                bounds.add(numbers.get());
+            }
+        });
+        try {
+            return RevisionGaps.of(bounds.build().toArray());
+        } catch (IllegalArgumentException corrupt) {
+            throw new DamagedSnapshotException("bucket " + Backup.GAPS_BUCKET + ": " + corrupt.getMessage(), corrupt);
+        }
     }
 
     public Auth auth() throws IOException {

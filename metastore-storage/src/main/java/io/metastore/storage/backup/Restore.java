@@ -22,6 +22,7 @@ import io.metastore.storage.mvcc.HistoryImport;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.mvcc.RevisionBump;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -83,11 +84,16 @@ public final class Restore {
 
     private void finish(EtcdSnapshotReader reader, List<Member> members, long bumpRevision) throws IOException {
         CompactionMarks marks = reader.compaction();
+        RevisionGaps gaps = reader.gaps();
+        if (gaps.end() > 0) {
+            gaps.write(batch);
+        }
         long scheduledCompaction = marks.scheduled();
         if (bumpRevision > 0) {
             // After an earlier bump, only the compaction marks record the current revision.
 
-            long newest = Math.max(Math.max(history.newest(), emptyRevision), scheduledCompaction);
+            long newest =
+                    Math.max(Math.max(history.newest(), emptyRevision), Math.max(scheduledCompaction, gaps.end()));
             if (bumpRevision > Long.MAX_VALUE - 1 - newest) {
                 throw new DamagedSnapshotException(
                         String.format(Locale.ROOT, "revision %d cannot be bumped by %d", newest, bumpRevision));
@@ -119,7 +125,7 @@ public final class Restore {
             if (!member.clientUrls().isEmpty()) {
                 record.addProfiles(MemberProfile.newBuilder()
                         .setMemberId(member.id())
-                        .setSupportedLevel(FeatureLevel.supported())
+                        .setSupportedLevel(FeatureLevel.MINIMUM)
                         .setAcceptedLevel(IMPORTED_LEVEL)
                         .setDirectoryLevel(IMPORTED_LEVEL));
             }

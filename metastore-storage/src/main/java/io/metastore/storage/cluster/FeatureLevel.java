@@ -11,6 +11,9 @@ public final class FeatureLevel {
     /** Each history has a random identity, which members compare when they connect. */
     public static final int HISTORY_IDENTITY = 4;
 
+    /** A restore or a force skips revisions without compacting the history before them. */
+    public static final int REVISION_GAPS = 5;
+
     /**
      * The lowest level that a member accepts, and that all of its peers support. Stored data can name lower ones. The apply
      * thread must not use this bound, because c54203ad applies the same log without it.
@@ -21,6 +24,6 @@ public final class FeatureLevel {
 
     /** The highest level that this release supports. */
     public static int supported() {
-        return 4;
+        return REVISION_GAPS;
     }
 }

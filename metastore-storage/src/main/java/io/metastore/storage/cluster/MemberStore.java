@@ -158,6 +158,11 @@ public final class MemberStore {
         return removed.contains(id);
     }
 
+    /** Apply thread: the level of the operator's hold, or 0. Includes the open batch. */
+    public int heldLevelNow() {
+        return levels.getHold().getLevel();
+    }
+
     /** Apply thread. */
     public void remove(EngineBatch batch, long id) {
         members.remove(id);

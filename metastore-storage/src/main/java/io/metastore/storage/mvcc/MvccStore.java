@@ -101,6 +101,10 @@ public final class MvccStore implements AutoCloseable {
         return state.compactedRevision();
     }
 
+    public RevisionGaps gaps() {
+        return state.gaps();
+    }
+
     /**
      * Evaluates a query against the published state.
      * @throws EtcdException COMPACTED or FUTURE_REVISION
@@ -117,6 +121,7 @@ public final class MvccStore implements AutoCloseable {
     public @Nullable RangeResult rangeIfHot(RangeQuery query) {
         ReadTxn txn = ReadTxn.tryBegin(state);
         if (txn == null
+                || state.gaps().contains(query.revision())
                 || (query.revision() > 0 && (query.revision() > txn.revision() || !txn.dependOn(query.revision())))) {
             return null;
         }

@@ -96,6 +96,7 @@ public final class WriteTxn implements ReadView {
 
     private long lastRevision;
     private long compactMark;
+    private RevisionGaps gaps = RevisionGaps.NONE;
     private long liveKeys;
     // State of the current command.
     private long sub = NO_CHANGE;
@@ -282,6 +283,20 @@ public final class WriteTxn implements ReadView {
         }
     }
 
+    /** Finishes the command, and advances the revision to at least the end of the gap. The history before it stays readable. */
+    public void skip(RevisionGaps.Gap gap) {
+        end();
+        skipsRevisions = true;
+        lastRevision = Math.max(lastRevision, gap.next());
+        gaps = gaps.with(gap);
+        gaps.write(otherRows);
+    }
+
+    /** The gaps as this batch sees them. */
+    public RevisionGaps gaps() {
+        return gaps;
+    }
+
     /** Whether the open batch leaves a gap in history, so that its changes are not a complete stream of events. */
     public boolean skipsRevisions() {
         return skipsRevisions;
@@ -328,7 +343,7 @@ public final class WriteTxn implements ReadView {
         if (revision > now) {
             throw new EtcdException(EtcdError.FUTURE_REVISION);
         }
-        if (revision < compactMark) {
+        if (revision < compactMark || gaps.contains(revision)) {
             throw new EtcdException(EtcdError.COMPACTED);
         }
         VersionSource source = new PendingView(ReadTxn.begin(store), pending, revision, stagedRevision);
@@ -420,7 +435,7 @@ public final class WriteTxn implements ReadView {
         if (revision > revision()) {
             throw new EtcdException(EtcdError.FUTURE_REVISION);
         }
-        long toHash = liveKeys + revision - Math.max(0, compactMark);
+        long toHash = liveKeys + gaps.distance(Math.max(0, compactMark), revision);
         scheduleCompaction(
                 revision, compactor.hashesAll() || toHash <= store.config().hashedRecords());
     }
@@ -458,6 +473,7 @@ public final class WriteTxn implements ReadView {
                     store.history(), store.currentRevision() + 1, lastRevision, records, changedRanges.toList());
         }
         putNewestVersions();
+        store.publishGaps(gaps);
         store.write(batch, pending, deltas, records, lastRevision, compactMark);
         clear();
         return published;
@@ -511,6 +527,7 @@ public final class WriteTxn implements ReadView {
         clear();
         lastRevision = store.currentRevision();
         compactMark = store.compactedRevision();
+        gaps = store.gaps();
         liveKeys = store.counts().total();
         sub = NO_CHANGE;
     }

@@ -110,6 +110,7 @@ final class AuthChangeCodec {
                     REVOKE_EXPIRED,
                     ALARM,
                     STANDBY,
+                    SKIP_REVISIONS,
                     PUBLISH_MEMBER,
                     FOUND_CLUSTER,
                     ADD_MEMBER,

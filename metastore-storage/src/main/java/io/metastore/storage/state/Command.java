@@ -16,6 +16,8 @@ import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.ClusterVersion;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -104,7 +106,10 @@ public sealed interface Command {
     record Compact(CompactionRequest request) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
-            long revision = request.getRevision();
+            long revision = txn.gaps().roundUp(request.getRevision());
+            if (revision == txn.compactedRevision() && revision != request.getRevision()) {
+                return txn.applied(); // a script that keeps the last N revisions advances through the gap
+            }
             if (revision <= txn.compactedRevision()) {
                 return new Outcome.Rejected(EtcdError.COMPACTED);
             }
@@ -361,7 +366,16 @@ public sealed interface Command {
     record Standby(StandbyStep step) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
-            return txn.standby().apply(step) ? txn.applied() : new Outcome.Rejected(EtcdError.LEADER_CHANGED);
+            if (!txn.standby().apply(step)) {
+                return new Outcome.Rejected(EtcdError.LEADER_CHANGED);
+            }
+            txn.compactGapsIfHeld();
+            return txn.applied();
+        }
+
+        @Override
+        public int level() {
+            return step.getFinishSeed().getRevisionGapsCount() > 0 ? FeatureLevel.REVISION_GAPS : FeatureLevel.MINIMUM;
         }
 
         /** Omits values and password hashes. */
@@ -375,7 +389,41 @@ public sealed interface Command {
     record MergeLevels(LevelRecord levels) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
-            return txn.members().mergeLevels(levels);
+            Outcome outcome = txn.members().mergeLevels(levels);
+            txn.compactGapsIfHeld();
+            return outcome;
+        }
+    }
+
+    /**
+     * Moves the revision past all that a restored or forced cluster may have given out. The new revision comes from the
+     * clock, so that a second restore of one snapshot does not repeat the revisions of the first.
+     *
+     * @param after the revision of a restored snapshot, for which only the first command counts; 0 for the current revision
+     * @param clock the new revision, if it is ahead of the current one
+     */
+    record SkipRevisions(long after, long clock) implements Command {
+        private static final Instant EPOCH = Instant.parse("2020-01-01T00:00:00Z");
+
+        /** More than a cluster writes. It also keeps revisions to the 14 digits that Lua prints, until 2051. */
+        private static final long REVISIONS_PER_MILLISECOND = 100;
+
+        /** Added to a revision that is ahead of the clock, because the clock is wrong or an operator has bumped it. */
+        private static final long FALLBACK = 1_000_000_000;
+
+        public static SkipRevisions at(Instant now, long after) {
+            return new SkipRevisions(after, Duration.between(EPOCH, now).toMillis() * REVISIONS_PER_MILLISECOND);
+        }
+
+        @Override
+        public Outcome applyTo(StateTxn txn) {
+            txn.skipRevisions(after, revision -> clock > revision ? clock : revision + FALLBACK);
+            return txn.applied();
+        }
+
+        @Override
+        public int level() {
+            return FeatureLevel.REVISION_GAPS;
         }
     }
 

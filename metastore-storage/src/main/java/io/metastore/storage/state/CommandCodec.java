@@ -270,6 +270,14 @@ public final class CommandCodec {
         if (command instanceof Command.Standby standby) {
             return new Payload(LogCommand.STANDBY_FIELD_NUMBER, standby.step());
         }
+        if (command instanceof Command.SkipRevisions skip) {
+            return new Payload(
+                    LogCommand.SKIP_REVISIONS_FIELD_NUMBER,
+                    io.metastore.api.log.SkipRevisions.newBuilder()
+                            .setAfter(skip.after())
+                            .setClock(skip.clock())
+                            .build());
+        }
         if (command instanceof Command.MergeLevels merge) {
             return new Payload(
                     LogCommand.NO_OP_FIELD_NUMBER,
@@ -310,6 +318,7 @@ public final class CommandCodec {
                 && command.getRevokeExpired().getUnknownFields().isEmpty()
                 && command.getSetClusterVersion().getUnknownFields().isEmpty()
                 && command.getSetDowngrade().getUnknownFields().isEmpty()
+                && command.getSkipRevisions().getUnknownFields().isEmpty()
                 && command.getLogIn().getUnknownFields().isEmpty()
                 && MemberChangeCodec.isKnown(command)
                 && (!command.hasStandby() || StandbySteps.isKnown(command.getStandby()))
@@ -343,6 +352,10 @@ public final class CommandCodec {
                 new Command.SetDowngrade(
                         ClusterVersion.parse(command.getSetDowngrade().getTarget()));
             case STANDBY -> new Command.Standby(command.getStandby());
+            case SKIP_REVISIONS ->
+                new Command.SkipRevisions(
+                        command.getSkipRevisions().getAfter(),
+                        command.getSkipRevisions().getClock());
             case NO_OP ->
                 command.getNoOp().hasLevels()
                         ? new Command.MergeLevels(command.getNoOp().getLevels())

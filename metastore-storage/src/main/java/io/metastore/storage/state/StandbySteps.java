@@ -18,6 +18,7 @@ import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.Head;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.RevisionBump;
+import io.metastore.storage.mvcc.RevisionGaps;
 import io.metastore.storage.mvcc.WriteTxn;
 import io.metastore.storage.state.StandbyStore.Spool;
 import java.util.List;
@@ -140,6 +141,13 @@ final class StandbySteps {
 
     private void finishSeed(FinishSeed seed) {
         copy(true, this::drainSpool);
+        long[] bounds =
+                seed.getRevisionGapsList().stream().mapToLong(Long::longValue).toArray();
+        for (RevisionGaps.Gap gap : RevisionGaps.of(bounds).gaps()) {
+            if (gap.after() >= keys.gaps().end()) {
+                keys.skip(gap);
+            }
+        }
         keys.compactGap(seed.getCompactRevision());
         if (seed.getBumpRevision() != RevisionBump.NONE) {
             RevisionBump.write(keys.batch(), seed.getBumpRevision());

@@ -18,6 +18,7 @@ import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.cluster.ClusterVersion;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;
@@ -29,8 +30,10 @@ import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.mvcc.ReadView;
 import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
+import io.metastore.storage.mvcc.RevisionGaps;
 import io.metastore.storage.mvcc.WriteTxn;
 import java.util.Optional;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -204,6 +207,10 @@ public final class StateTxn {
         return deleted == 0 ? ResponseBody.EMPTY : buildResponse(() -> body.build(deleted));
     }
 
+    RevisionGaps gaps() {
+        return keys.gaps();
+    }
+
     void compact(long revision) {
         keys.compact(revision);
     }
@@ -319,6 +326,26 @@ public final class StateTxn {
 
     MemberChanges members() {
         return memberChanges;
+    }
+
+    /** Does nothing if revisions after a positive {@code after} were skipped before. */
+    void skipRevisions(long after, LongUnaryOperator next) {
+        long revision = keys.revision();
+        if (after == 0 || after >= keys.gaps().end()) {
+            // Leases can expire before the first member of a restored cluster gets here.
+            keys.skip(new RevisionGaps.Gap(
+                    after == 0 ? revision : Math.min(after, revision), next.applyAsLong(revision)));
+            compactGapsIfHeld();
+        }
+    }
+
+    /** A release below their level knows no gaps, but treats them alike once they are compacted. */
+    void compactGapsIfHeld() {
+        long end = keys.gaps().end();
+        int held = members.heldLevelNow();
+        if (held > 0 && held < FeatureLevel.REVISION_GAPS && end > Math.max(0, keys.compactedRevision())) {
+            keys.compact(end);
+        }
     }
 
     void setClusterVersion(String version) {

@@ -294,7 +294,7 @@ final class CatchUp {
         if (next.sub() > 0) {
             return next.main() == from ? null : new Slice(List.of(), next.main());
         }
-        adapt(events, next.main() - from);
+        adapt(events, history.gaps().distance(from, next.main()));
         return new Slice(events, next.main());
     }
 

@@ -5,6 +5,7 @@ import io.metastore.storage.mvcc.CompactedException;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.Revision;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,11 @@ record StoreHistory(MvccStore store) implements WatchHistory {
     @Override
     public long compactedRevision() {
         return store.compactedRevision();
+    }
+
+    @Override
+    public RevisionGaps gaps() {
+        return store.gaps();
     }
 
     @Override

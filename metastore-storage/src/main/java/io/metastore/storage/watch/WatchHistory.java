@@ -6,6 +6,7 @@ import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.mvcc.Revision;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,10 @@ public interface WatchHistory {
 
     /** Below this revision history is not readable; negative if there was no compaction yet. */
     long compactedRevision();
+
+    default RevisionGaps gaps() {
+        return RevisionGaps.NONE;
+    }
 
     /**
      * Visits the changes of whole revisions, in order, from {@code fromRevision} up to {@code

@@ -100,6 +100,9 @@ final class WatcherStates {
         long compacted = history.compactedRevision();
         if (watcher.next() < compacted) {
             compacted(watcher, compacted);
+        } else if (history.gaps().contains(watcher.next() - 1) && history.gaps().contains(watcher.next())) {
+            // Its client has seen a lost revision. A watch from the first revision of a gap has seen none.
+            compacted(watcher, history.gaps().roundUp(watcher.next()));
         } else {
             resumeAt(watcher, watcher.next());
         }

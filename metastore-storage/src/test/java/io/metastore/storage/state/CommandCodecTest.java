@@ -82,6 +82,7 @@ class CommandCodecTest {
                 new Command.SetClusterVersion("3.7.0"),
                 new Command.SetDowngrade(Optional.of(new ClusterVersion(3, 6))),
                 new Command.SetDowngrade(Optional.empty()),
+                new Command.SkipRevisions(40, 900),
                 new Command.MergeLevels(LevelRecord.newBuilder()
                         .addProfiles(MemberProfile.newBuilder().setMemberId(-7))
                         .build()),

@@ -6,6 +6,7 @@ import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.Revision;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +24,7 @@ final class ModelHistory implements WatchHistory {
     private long written = 1;
     private long current = 1;
     private long compacted = -1;
+    private RevisionGaps gaps = RevisionGaps.NONE;
     private int readings;
     private int previousValues;
 
@@ -63,6 +65,17 @@ final class ModelHistory implements WatchHistory {
                 .build();
         live.put(key, now);
         return new Change(revision, false, key, now.toByteArray(), Revision.NONE);
+    }
+
+    /** Skips from the last written revision to another, as after a restore. */
+    void skipTo(long revision) {
+        gaps = RevisionGaps.of(written, revision);
+        written = revision;
+    }
+
+    @Override
+    public RevisionGaps gaps() {
+        return gaps;
     }
 
     long written() {

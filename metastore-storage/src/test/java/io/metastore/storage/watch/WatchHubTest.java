@@ -387,6 +387,23 @@ class WatchHubTest {
     }
 
     @Test
+    void onlyAStartAfterALostRevisionIsCanceled() {
+        store.write("put a 1");
+        store.history.skipTo(900);
+        store.install("put a 2");
+
+        for (long start : new long[] {4, 899}) {
+            client.create(everything().setWatchId(start).setStartRevision(start));
+            assertThat(newResponses())
+                    .containsExactly(start + " h 901 created", start + " h 0 canceled compact_revision 900");
+        }
+        for (long start : new long[] {3, 900}) {
+            client.create(everything().setWatchId(start).setStartRevision(start));
+            assertThat(newResponses()).containsExactly(start + " h 901 created", start + " h 901: PUT a@901=2");
+        }
+    }
+
+    @Test
     void aStartAtTheCompactRevisionIsServed() {
         store.write("put a 1");
         store.write("put a 2");

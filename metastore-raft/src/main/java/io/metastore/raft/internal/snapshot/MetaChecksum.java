@@ -45,18 +45,19 @@ public final class MetaChecksum {
                                 !listed.hasChecksum() || listed.getChecksum().equals(checksum));
     }
 
-    /** Throws if the file is missing, is corrupt or belongs to another snapshot. */
-    public static void verify(Path snapshot, SnapshotManifest manifest) throws IOException {
+    /** Returns the metadata. Throws if the file is missing, is corrupt or belongs to another snapshot. */
+    public static SnapshotMeta verify(Path snapshot, SnapshotManifest manifest) throws IOException {
         Path file = snapshot.resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE);
         String message = "snapshot is damaged: %s failed its integrity check".formatted(file);
         try {
             // Avoids jraft's ProtoBufFile, which allocates whatever a corrupt length says.
             ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
             String type = StandardCharsets.UTF_8.decode(next(bytes)).toString();
-            if (!type.equals(LocalSnapshotPbMeta.getDescriptor().getFullName())
-                    || !isIntact(LocalSnapshotPbMeta.parseFrom(next(bytes)), manifest)) {
+            LocalSnapshotPbMeta listing = LocalSnapshotPbMeta.parseFrom(next(bytes));
+            if (!type.equals(LocalSnapshotPbMeta.getDescriptor().getFullName()) || !isIntact(listing, manifest)) {
                 throw new IOException(message);
             }
+            return listing.getMeta();
         } catch (NoSuchFileException
                 | InvalidProtocolBufferException
                 | BufferUnderflowException

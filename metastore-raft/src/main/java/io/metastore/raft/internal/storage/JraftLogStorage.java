@@ -272,7 +272,7 @@ public final class JraftLogStorage implements LogStorage {
         return ByteBuffer.wrap(CODEC.encoder().encode(entry));
     }
 
-    private LogEntry decode(long index, LogRecord source) throws IOException {
+    public static LogEntry decode(long index, LogRecord source) throws IOException {
         if (source.kind() != LogRecord.DATA) {
             LogEntry entry = CODEC.decoder().decode(source.data().array());
             if (entry == null || entry.getId().getIndex() != index || entry.isCorrupted()) {

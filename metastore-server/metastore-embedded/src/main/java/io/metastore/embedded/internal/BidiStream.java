@@ -32,6 +32,7 @@ abstract class BidiStream<Q, R> {
     private @Nullable ManagedChannel ownChannel;
     private @Nullable ClientCall<Q, R> call;
     private @Nullable CallLimiter reservedIn;
+    private @Nullable String history;
     private boolean closed;
 
     BidiStream(Invoker invoker, Executor serial) {
@@ -64,6 +65,11 @@ abstract class BidiStream<Q, R> {
         call = started;
         started.start(
                 new ClientCall.Listener<>() {
+                    @Override
+                    public void onHeaders(Metadata received) {
+                        ifOpen(() -> history = received.get(Headers.HISTORY));
+                    }
+
                     @Override
                     public void onMessage(R response) {
                         ifOpen(() -> {
@@ -140,6 +146,11 @@ abstract class BidiStream<Q, R> {
 
     final boolean hasCurrentToken() {
         return token == invoker.token();
+    }
+
+    /** The ID of the cluster's history; null if the server sends none, as etcd and its proxy do. */
+    final @Nullable String history() {
+        return history;
     }
 
     final boolean isClosed() {

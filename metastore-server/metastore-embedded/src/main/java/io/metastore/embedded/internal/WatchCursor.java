@@ -5,6 +5,7 @@ import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The position of a watch in its cluster's history. Confined to the multiplexer's executor. */
 final class WatchCursor {
@@ -18,6 +19,7 @@ final class WatchCursor {
     private long repeated;
 
     private long clusterId;
+    private @Nullable String history;
     private long seenRevision;
 
     /** Takes the cluster that has the revision before {@code next}, or 0 if that is unknown. */
@@ -44,6 +46,11 @@ final class WatchCursor {
         return clusterId != 0 && isGenuine(header) && header.getClusterId() != clusterId;
     }
 
+    /** Cluster IDs derive from flags, so a store that was emptied, restored or forced can differ only in its history. */
+    boolean isOtherHistory(ResponseHeader header, @Nullable String serverHistory) {
+        return history != null && serverHistory != null && !history.equals(serverHistory) && !isOtherCluster(header);
+    }
+
     boolean isAheadOf(ResponseHeader header) {
         return isGenuine(header) && header.getRevision() < seenRevision;
     }
@@ -55,6 +62,7 @@ final class WatchCursor {
 
     void observe(ResponseHeader header) {
         if (isGenuine(header)) {
+            history = isOtherCluster(header) ? null : history;
             clusterId = header.getClusterId();
             seenRevision = Math.max(seenRevision, header.getRevision());
         }
@@ -66,6 +74,10 @@ final class WatchCursor {
         }
         floor = next;
         repeated = taken;
+    }
+
+    void observeHistory(@Nullable String serverHistory) {
+        history = serverHistory == null ? history : serverHistory;
     }
 
     void onProgress(long revision) {

@@ -210,7 +210,13 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
         ResumingWatch watch = entry.watch;
         WatchCursor cursor = watch.cursor();
         boolean needsHistory = cursor.next() != FROM_NOW && cursor.next() <= header.getRevision();
-        if (cursor.isOtherCluster(header) || cursor.isAheadOf(header)) {
+        if (cursor.isOtherHistory(header, history())) {
+            owner.fail(
+                    watch,
+                    new RejectedException(
+                            Reason.COMPACTED,
+                            "the cluster has a new history, as after a restore, a force or the loss of its data"));
+        } else if (cursor.isOtherCluster(header) || cursor.isAheadOf(header)) {
             owner.verify(watch, header);
         } else if (needsHistory && entry.request.getStartRevision() == FROM_NOW) {
             remove(watch);
@@ -219,6 +225,7 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
             entry.synced = !needsHistory || peer == Peer.PROXY;
             entry.createdRevision = header.getRevision();
             cursor.observe(header);
+            cursor.observeHistory(history());
             cursor.onRegistered(header.getRevision());
             watch.onRegistered(entry.synced);
             if (!entry.synced && pending.isEmpty()) {

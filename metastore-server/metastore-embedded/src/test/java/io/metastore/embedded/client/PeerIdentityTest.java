@@ -84,6 +84,37 @@ class PeerIdentityTest {
     }
 
     @Test
+    void emptiedStoreWithTheSameClusterIdFailsWatchesAndReloadsCaches() throws Exception {
+        Map<String, URI> peers = Map.of("a", Ports.freeUrl());
+        try (MetaStore old = MetaStore.inMemory()
+                        .listen(Ports.freeUrl())
+                        .cluster("a", peers)
+                        .start();
+                Relay relay = new Relay(urlOf(old));
+                RemoteClient client = MetaStore.connect(relay.endpoint());
+                PrefixCache cache = PrefixCache.start(client, "")) {
+            client.put("old", "");
+            await(() -> cache.get("old").isPresent());
+            Watch watch = client.watchPrefix("", events::add);
+            old.close();
+
+            try (MetaStore emptied = MetaStore.inMemory()
+                    .listen(Ports.freeUrl())
+                    .cluster("a", peers)
+                    .start()) {
+                IntStream.range(0, 3).forEach(i -> emptied.client().put("new" + i, ""));
+                relay.redirect(urlOf(emptied));
+                relay.disconnect();
+
+                assertThatThrownBy(watch.whenClosed()::get).hasMessageContaining("has a new history");
+                await(() -> cache.entries()
+                        .equals(emptied.client().scan("").stream().toList()));
+                assertThat(events).isEmpty();
+            }
+        }
+    }
+
+    @Test
     void promotedStandbyKeepsWatchesAndLocks() throws Exception {
         try (MetaStore source = start();
                 MetaStore standby = start("--standby-of=" + urlOf(source));

@@ -1,10 +1,12 @@
 package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.Event;
@@ -227,7 +229,9 @@ class ContinuousBackupIT {
 
     private void assertRestored(ManagedChannel channel, long revision) {
         RangeResponse now = range(channel, 0);
-        assertThat(now.getHeader().getRevision()).isEqualTo(revision);
+        assertThat(now.getHeader().getRevision()).isGreaterThan(written.get());
+        assertThat(range(channel, revision).getKvsList()).isEqualTo(now.getKvsList());
+        assertThatThrownBy(() -> range(channel, revision + 1)).hasMessageContaining(EtcdError.COMPACTED.text());
         assertThat(now.getKvsList()).as("revision %d", revision).isEqualTo(recordedAt(revision));
         long oldest = compactions.stream()
                 .filter(each -> each <= revision)

@@ -100,7 +100,7 @@ class SnapshotIT {
         }
         for (String target : List.of("etcd", "metastore")) {
             try (ProcessMember member = member(program(target), "in-" + target)) {
-                Run restored = restore(target, member, snapshot);
+                Run restored = restore(target, member, snapshot, "--bump-revision=0");
                 assertThat(restored.exitCode()).as(restored.err()).isZero();
 
                 member.start();
@@ -163,6 +163,7 @@ class SnapshotIT {
                         "--data-dir=" + member.dataDir(),
                         "--name=" + member.memberName(),
                         "--initial-cluster-token=restored-1",
+                        "--bump-revision=0",
                         "--initial-cluster=" + all,
                         "--initial-advertise-peer-urls=" + member.peerUrl());
                 assertThat(restored.exitCode()).as(restored.err()).isZero();
@@ -207,7 +208,9 @@ class SnapshotIT {
                 save(member, next);
             }
             try (ProcessMember member = member(Binaries.metastore(), "behind-" + target)) {
-                assertThat(restore("metastore", member, next).exitCode()).isZero();
+                assertThat(restore("metastore", member, next, "--bump-revision=0")
+                                .exitCode())
+                        .isZero();
 
                 member.start();
 

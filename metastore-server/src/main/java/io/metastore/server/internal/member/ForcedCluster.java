@@ -8,10 +8,12 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -49,6 +51,11 @@ public final class ForcedCluster {
             commands.add(new Command.UpdateMember(self, Bootstrap.texts(forced.newUrls())));
         }
         commands.addAll(history);
+        if (!seat.isForcedCopy() && SoleVoter.mayLackCommittedEntries(raft, machine)) {
+            // An older release must refuse the directory before its log has a command that it cannot read.
+            Identity.read(data).write(data, FeatureLevel.supported());
+            commands.add(Command.SkipRevisions.at(Instant.now(), 0));
+        }
         byte[] entry = CommandCodec.encode(self, 0, commands);
         SoleVoter.force(raft, machine, ByteBuffer.wrap(entry));
         if (hasNewId) {

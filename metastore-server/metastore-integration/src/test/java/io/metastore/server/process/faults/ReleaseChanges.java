@@ -2,6 +2,7 @@ package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
@@ -13,6 +14,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 
@@ -46,16 +48,36 @@ final class ReleaseChanges {
 
     void upgrade() {
         restart(shuffled(), current);
-        awaitLevel();
+        awaitLevel(FeatureLevel.supported());
     }
 
     void rollBack() {
+        holdEarlierLevel();
         restart(shuffled(), earlier);
     }
 
-    /** Upgrades the members that run the earlier release, and rolls back the others. */
+    /** Takes the manual's step before a rollback. */
+    void holdEarlierLevel() {
+        try {
+            Eventually.answer(
+                    FaultContext.WORK_TIMEOUT,
+                    () -> run(
+                            Binaries.etcdctl().toString(),
+                            "--endpoints=" + cluster.member(0).endpoint(),
+                            "--command-timeout=1m",
+                            "downgrade",
+                            "enable",
+                            "level-" + FeatureLevel.MINIMUM));
+        } catch (Exception failure) {
+            throw new AssertionError("cannot lower the feature level", failure);
+        }
+    }
+
+    /** Rolls back the members that run this build, and then upgrades the others, so that the level never rises. */
     void swap() {
-        for (ProcessMember member : shuffled()) {
+        List<ProcessMember> members = shuffled();
+        members.sort(Comparator.comparing(member -> member.program().equals(earlier)));
+        for (ProcessMember member : members) {
             restart(List.of(member), member.program().equals(current) ? earlier : current);
         }
     }
@@ -87,8 +109,7 @@ final class ReleaseChanges {
         return members;
     }
 
-    void awaitLevel() {
-        int level = FeatureLevel.supported();
+    void awaitLevel(int level) {
         for (ProcessMember member : cluster.members()) {
             Eventually.await(FaultContext.WORK_TIMEOUT, () -> "level " + level + ":\n" + member.logTail(), () -> {
                 try (InputStream metrics =

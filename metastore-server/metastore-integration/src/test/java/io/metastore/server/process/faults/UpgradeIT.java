@@ -1,6 +1,7 @@
 package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.KVGrpc;
@@ -14,9 +15,11 @@ import io.metastore.server.process.Program;
 import io.metastore.server.process.StateComparison;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.EventLog;
+import io.metastore.storage.cluster.FeatureLevel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -96,31 +99,56 @@ class UpgradeIT {
 
     @Test
     void restoredClusterRunsWithBothReleases() throws Exception {
-        takeOverFromEtcd(cluster -> {
-            Path snapshot = directory.resolve("snapshot.db");
+        takeOverFromEtcd(this::restore);
+    }
+
+    @Test
+    void earlierReleaseTreatsSkippedRevisionsAsCompacted() throws Exception {
+        try (ProcessCluster cluster = new ProcessCluster(current, directory, 1).start()) {
+            ProcessMember member = cluster.member(0);
+            assertThat(etcdctl(member, "put", "a", "saved", "-w", "fields")).contains("\"Revision\" : 2\n");
+            restore(cluster);
+            cluster.start();
+            String restored = etcdctl(member, "get", "a", "-w", "fields")
+                    .lines()
+                    .filter(line -> line.startsWith("\"Revision"))
+                    .findAny()
+                    .orElseThrow();
+            assertThat(restored).isNotEqualTo("\"Revision\" : 2");
+
+            new ReleaseChanges(cluster, earlier, current, new Random(seed), () -> {}).rollBack();
+
+            assertThat(etcdctl(member, "get", "a", "-w", "fields")).contains(restored + "\n", "saved");
+            assertThatThrownBy(() -> etcdctl(member, "get", "a", "--rev=9")).hasMessageContaining("has been compacted");
+        }
+    }
+
+    private static String etcdctl(ProcessMember member, String... arguments) throws Exception {
+        List<String> line = new ArrayList<>(List.of(Binaries.etcdctl().toString(), "--endpoints=" + member.endpoint()));
+        line.addAll(List.of(arguments));
+        return ReleaseChanges.run(line.toArray(String[]::new));
+    }
+
+    /** Each member restores a snapshot with the tool of its own release. */
+    private void restore(ProcessCluster cluster) throws Exception {
+        Path snapshot = directory.resolve("snapshot.db");
+        etcdctl(cluster.member(0), "snapshot", "save", snapshot.toString());
+        cluster.members().forEach(ProcessMember::kill);
+        String peers = cluster.members().stream()
+                .map(member -> member.memberName() + "=" + member.peerUrl())
+                .collect(Collectors.joining(","));
+        for (ProcessMember member : cluster.members()) {
+            FileTrees.delete(member.dataDir());
             ReleaseChanges.run(
-                    Binaries.etcdctl().toString(),
-                    "--endpoints=" + cluster.member(0).endpoint(),
+                    toolOf(member.program()),
                     "snapshot",
-                    "save",
-                    snapshot.toString());
-            cluster.members().forEach(ProcessMember::kill);
-            String peers = cluster.members().stream()
-                    .map(member -> member.memberName() + "=" + member.peerUrl())
-                    .collect(Collectors.joining(","));
-            for (ProcessMember member : cluster.members()) {
-                FileTrees.delete(member.dataDir());
-                ReleaseChanges.run(
-                        toolOf(member.program()),
-                        "snapshot",
-                        "restore",
-                        snapshot.toString(),
-                        "--data-dir=" + member.dataDir(),
-                        "--name=" + member.memberName(),
-                        "--initial-cluster=" + peers,
-                        "--initial-advertise-peer-urls=" + member.peerUrl());
-            }
-        });
+                    "restore",
+                    snapshot.toString(),
+                    "--data-dir=" + member.dataDir(),
+                    "--name=" + member.memberName(),
+                    "--initial-cluster=" + peers,
+                    "--initial-advertise-peer-urls=" + member.peerUrl());
+        }
     }
 
     private interface Handover {
@@ -145,7 +173,7 @@ class UpgradeIT {
             load.start();
 
             ReleaseChanges changes = new ReleaseChanges(cluster, earlier, current, random, () -> awaitWrites(load, 3));
-            changes.awaitLevel();
+            changes.awaitLevel(FeatureLevel.MINIMUM);
             assertOneIdentity(cluster);
             changes.swap();
 
@@ -182,6 +210,7 @@ class UpgradeIT {
     }
 
     private void assertEarlierReleaseJoins(ProcessCluster cluster) {
+        new ReleaseChanges(cluster, earlier, current, new Random(seed), () -> {}).holdEarlierLevel();
         ProcessMember joiner = cluster.newLearner(ProcessMember::peerPort).runBy(earlier);
         new AdminClient(cluster.member(0)).addLearner(joiner);
         joiner.start();

@@ -245,6 +245,7 @@ class BackupMistakesIT {
                             "--name=" + member.memberName(),
                             "--data-dir=" + member.dataDir(),
                             "--initial-cluster=" + members,
+                            "--bump-revision=0", // timelines are hardest to tell apart if their revisions repeat
                             "--initial-advertise-peer-urls=" + member.peerUrl()))
                     .requireSuccess();
         }

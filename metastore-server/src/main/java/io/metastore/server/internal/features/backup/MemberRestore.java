@@ -17,6 +17,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,7 +46,7 @@ record MemberRestore(Settings settings, Progress progress) {
             String clusterToken,
             String peerUrls,
             boolean skipHashCheck,
-            long bumpRevision) {}
+            OptionalLong bumpRevision) {}
 
     /**
      * Restores the snapshot into the data directory.

@@ -3,12 +3,14 @@ package io.metastore.server.internal.features.backup;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.storage.backup.Backup;
+import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -22,6 +24,8 @@ import java.util.Optional;
  * @param parent the lineage that the snapshot names; 0 if it names none
  */
 public record Origin(long index, long term, long revision, long millis, long parent) {
+
+    private static final String SKIP_AFTER = "skip-after";
 
     public static Location fileIn(Path memberDirectory) {
         return Location.of(memberDirectory.resolve("restored-from"));
@@ -44,7 +48,22 @@ public record Origin(long index, long term, long revision, long millis, long par
         snapshot.walk(scan);
         // etcd keeps the bucket of a snapshot that it restored, but then it no longer describes the state.
         long parent = scan.lineageIndex == scan.index ? scan.lineage : 0;
-        return new Origin(scan.index, scan.term, scan.revision, millis, parent);
+        long revision =
+                Math.max(scan.revision, new EtcdSnapshotReader(snapshot).gaps().end());
+        return new Origin(scan.index, scan.term, revision, millis, parent);
+    }
+
+    void writeTo(Path memberDirectory, boolean skipsRevisions) throws IOException {
+        Map<String, Long> fields = new HashMap<>(toMarker().fields());
+        if (skipsRevisions) {
+            fields.put(SKIP_AFTER, revision);
+        }
+        new Marker(fields).write(fileIn(memberDirectory));
+    }
+
+    /** The revision after which a restored member's cluster must skip revisions; 0 if it keeps etcd's numbers. */
+    public static long skipsAfter(Marker marker) {
+        return marker.fields().getOrDefault(SKIP_AFTER, 0L);
     }
 
     public Marker toMarker() {

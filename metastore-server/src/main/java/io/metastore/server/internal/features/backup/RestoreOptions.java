@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -70,10 +71,16 @@ public final class RestoreOptions {
                         "Token from which the new cluster and member IDs are derived.",
                         "etcd-cluster"))
                 .addOption(text("--initial-advertise-peer-urls", "This member's peer URLs.", DEFAULT_PEER_URL))
-                .addOption(option("--bump-revision", Long.class, "0", "Amount to add to the snapshot's revision."))
-                .addOption(flagWithValue(
-                        "--mark-compacted",
-                        "Mark the history up to the new revision as compacted; required with --bump-revision."));
+                .addOption(
+                        option(
+                                "--bump-revision",
+                                Long.class,
+                                "0",
+                                "Amount to add to the snapshot's revision; 0 gives etcd's numbers. Without this option, the cluster skips all revisions that it may have used before."))
+                .addOption(
+                        flagWithValue(
+                                "--mark-compacted",
+                                "Mark the history up to the new revision as compacted; required with a positive --bump-revision."));
     }
 
     /** Creates the member that the options describe, and returns its data directory. */
@@ -101,7 +108,7 @@ public final class RestoreOptions {
                 options.matchedOptionValue("--initial-cluster-token", "etcd-cluster"),
                 options.matchedOptionValue("--initial-advertise-peer-urls", defaults.peerUrls()),
                 options.matchedOptionValue("--skip-hash-check", false),
-                bump);
+                options.hasMatchedOption("--bump-revision") ? OptionalLong.of(bump) : OptionalLong.empty());
         new MemberRestore(settings, progress).run();
         return settings.dataDir();
     }

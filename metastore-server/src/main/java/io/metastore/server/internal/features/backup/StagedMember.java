@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Builds a member directory from an etcd database in a staging directory, ready to be renamed into the data directory. */
 public final class StagedMember {
@@ -36,7 +37,9 @@ public final class StagedMember {
         this.walDir = walDir.filter(dir -> !DataFiles.isWithin(dir, dataDir.resolve("member")));
     }
 
-    public void write(BoltFile file, Identity identity, List<Member> members, long bumpRevision, Progress progress)
+    /** @param bumpRevision as in etcdutl; if it is empty, the cluster skips revisions before it first serves */
+    public void write(
+            BoltFile file, Identity identity, List<Member> members, OptionalLong bumpRevision, Progress progress)
             throws IOException, StartException {
         List<Long> voters = members.stream()
                 .filter(member -> !member.learner())
@@ -48,11 +51,11 @@ public final class StagedMember {
 
             try (KvEngine engine = RocksEngine.open(data.state(), OfflineBudget.engine())) {
                 progress.begin("restoring", file.totalBytes());
-                StateMachine.restore(engine, file, members, bumpRevision, index, TERM, progress::at);
+                StateMachine.restore(engine, file, members, bumpRevision.orElse(0), index, TERM, progress::at);
                 RaftSeed.write(
                         data.raft(), voters, index, TERM, directory -> engine.checkpoint(Applier.stateIn(directory)));
             }
-            Origin.of(file, System.currentTimeMillis()).toMarker().write(Origin.fileIn(staging.resolve("member")));
+            Origin.of(file, System.currentTimeMillis()).writeTo(staging.resolve("member"), bumpRevision.isEmpty());
             identity.write(data, Identity.NEVER_STARTED);
             if (walDir.isPresent()) {
                 relinkLog(data);

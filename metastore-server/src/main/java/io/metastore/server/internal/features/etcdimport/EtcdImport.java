@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -118,7 +119,7 @@ public final class EtcdImport {
                 BoltFile file = BoltFile.open(member.resolve("snap/db"))) {
             LOG.info("importing etcd data directory dataDir={} bytes={}", dataDir, file.totalBytes());
             ImportCheck.Result checked = ImportCheck.run(wal, file, member.resolve("snap"), progress);
-            staged.write(file, checked.identity(), checked.members(), 0, progress);
+            staged.write(file, checked.identity(), checked.members(), OptionalLong.of(0), progress);
             try (DataDirectory data = DataDirectory.open(staging)) {
                 checked.identity().write(data); // this release starts the member, so its level applies
                 data.marks().noteImported();

@@ -87,6 +87,9 @@ final class Continuity {
     /** Compares all history that both sides have, and checks that each later change can follow from the local keys. */
     void require(EtcdSnapshotReader snapshot, Scope scope) throws IOException {
         requireAuth(state.auth().state(), snapshot.auth());
+        if (snapshot.gaps().contains(localRevision)) {
+            throw StandbyException.diverged("it was restored or forced, and has lost revision " + localRevision);
+        }
         CompactionMarks marks = snapshot.compaction();
         long knownBump = store.readRows(RevisionBump::read);
         Consumer<SourceRecord> missing = ours -> requireCompacted(ours, marks);

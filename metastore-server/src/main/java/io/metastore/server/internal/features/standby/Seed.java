@@ -10,6 +10,7 @@ import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -40,6 +41,9 @@ final class Seed {
     private final long bridgeRevision;
     private final boolean first;
     private final boolean hasGap;
+    /** The revisions that the source has skipped, unless they are compacted or known here. */
+    private final long[] skipped;
+
     private final RecordWriter writer;
 
     private boolean bridged;
@@ -58,6 +62,9 @@ final class Seed {
         bridgeRevision = Math.max(marks.scheduled() - 1, localRevision + 1);
         first = state.standby().getSeeds() == 0;
         hasGap = marks.scheduled() > localRevision;
+        skipped = snapshot.gaps()
+                .beyond(Math.max(marks.scheduled(), store.gaps().end()))
+                .bounds();
     }
 
     /** Whether the seed replaces a complete copy, instead of only appending to its history. */
@@ -83,14 +90,19 @@ final class Seed {
             }
         });
         bridge();
-        if (first || hasGap) {
+        if (first || isAtomic()) {
             writer.endSeed(FinishSeed.newBuilder()
                     .setCompactRevision(marks.scheduled())
-                    .setBumpRevision(bumpRevision));
+                    .setBumpRevision(bumpRevision)
+                    .addAllRevisionGaps(Arrays.stream(skipped).boxed().toList()));
         } else {
             writer.endRevision();
             writer.flush();
         }
+    }
+
+    private boolean isAtomic() {
+        return !first && (hasGap || skipped.length > 0);
     }
 
     private void bridge() throws IOException {
@@ -132,7 +144,7 @@ final class Seed {
     }
 
     private void write(SourceRecord record) {
-        if (record.getRevision() != lastRevision && (first || !hasGap)) {
+        if (record.getRevision() != lastRevision && !isAtomic()) {
             writer.endRevision();
         }
         writer.add(record);

@@ -5,6 +5,7 @@ import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.HashKVResponse;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -58,8 +59,9 @@ final class Verifier {
             if (!source.isCompacted(compacted)) {
                 return;
             }
-            while (readable - compacted > 1) {
-                long middle = compacted + (readable - compacted) / 2;
+            RevisionGaps gaps = store.gaps(); // the source reports those revisions as compacted too
+            while (gaps.distance(compacted, readable) > 1) {
+                long middle = gaps.middle(compacted, readable);
                 if (source.isCompacted(middle)) {
                     compacted = middle;
                 } else {

@@ -168,6 +168,7 @@ record BackgroundServices(
         AutoCompactor compactor = new AutoCompactor(
                 config.autoCompaction(),
                 () -> state.store().currentRevision(),
+                state.store()::gaps,
                 () -> raft.leadership().self() && !state.standby().getActive(),
                 revision -> proposer.submit(new Command.Compact(CompactionRequest.newBuilder()
                                 .setRevision(revision)

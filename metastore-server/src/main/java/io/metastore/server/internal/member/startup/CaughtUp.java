@@ -92,12 +92,14 @@ final class CaughtUp {
     }
 
     /** Commits the initial members of a new cluster, and then this member's attributes and profile. */
-    private void enterMemberList() throws StartException, ExecutionException, InterruptedException {
+    private void enterMemberList() throws StartException, IOException, ExecutionException, InterruptedException {
         Identified identified = prepared.identified();
         HistoryDriver history = identified.history();
         publisher().bootstrap(identified.cluster().effective().founders(), history.foundingCommands());
+        List<Command> restored = RestoredStart.commands(prepared.opened().data(), replica);
         List<Command> profile = new ArrayList<>(prepared.levels().admit());
         profile.addAll(history.foundingCommands()); // after the profile, which sets the level that they need
+        profile.addAll(restored); // not before the history, which names the restored revision
         publish(context.config().advertiseClientUrls(), profile);
     }
 

@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.History;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.base.auth.SimpleTokens;
@@ -254,6 +255,12 @@ final class ClientServerFactory {
         WatchService watches = closer.register(new WatchService(new WatchService.Parts(
                 hub,
                 headers,
+                () -> replica.state()
+                        .members()
+                        .levels()
+                        .history()
+                        .map(History::getId)
+                        .orElse(0L),
                 WatchAccess.of(auth.access(), config.auth().rechecksWatches()),
                 leader,
                 learner,

@@ -9,6 +9,7 @@ import io.metastore.server.internal.net.peer.PeerMethod.Body;
 import io.metastore.server.internal.net.peer.PeerMethod.Codec;
 import io.metastore.server.internal.net.peer.PeerNetwork;
 import io.metastore.server.internal.replication.Replica;
+import io.metastore.storage.cluster.FeatureLevel;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
@@ -25,15 +26,21 @@ public final class PeerStatus {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * A member's status. It is sent as four big-endian 8-byte fields, a length-delimited record and the candidacy.
+     * A member's status. It is sent as four big-endian 8-byte fields, a length-delimited record, the candidacy and the level.
      * A receiver ignores further bytes.
      *
      * @param backupAgeSeconds NaN unless the member writes a continuous backup
      * @param heap the two heap sizes of the member's capacity, which c54203ad expects
      * @param levels the member's copy, which c54203ad reads after an import
+     * @param supportedLevel the highest feature level of its release; c54203ad sends none
      */
     public record Report(
-            long appliedIndex, double backupAgeSeconds, Capacity heap, LevelRecord levels, Candidacy candidacy) {
+            long appliedIndex,
+            double backupAgeSeconds,
+            Capacity heap,
+            LevelRecord levels,
+            Candidacy candidacy,
+            int supportedLevel) {
         private static final int CANDIDACY_BYTES = 2 * Integer.BYTES + Long.BYTES;
 
         /** The member's leader priority. */
@@ -45,7 +52,8 @@ public final class PeerStatus {
 
             byte[] record = levels.toByteArray();
 
-            return ByteBuffer.allocate(3 * Long.BYTES + Double.BYTES + Integer.BYTES + record.length + CANDIDACY_BYTES)
+            return ByteBuffer.allocate(
+                            3 * Long.BYTES + Double.BYTES + 2 * Integer.BYTES + record.length + CANDIDACY_BYTES)
                     .putLong(appliedIndex)
                     .putDouble(backupAgeSeconds)
                     .putLong(heap.getHeapBytes())
@@ -55,6 +63,7 @@ public final class PeerStatus {
                     .putInt(candidacy.priority())
                     .putLong(candidacy.healthyFor().toNanos())
                     .putInt(candidacy.reachedVoters())
+                    .putInt(supportedLevel)
                     .array();
         }
 
@@ -68,7 +77,8 @@ public final class PeerStatus {
                             .setDataBytes(fields.getLong())
                             .build(),
                     decodeLevels(fields),
-                    new Candidacy(fields.getInt(), Duration.ofNanos(fields.getLong()), fields.getInt()));
+                    new Candidacy(fields.getInt(), Duration.ofNanos(fields.getLong()), fields.getInt()),
+                    fields.hasRemaining() ? fields.getInt() : FeatureLevel.MINIMUM);
         }
 
         private static LevelRecord decodeLevels(ByteBuffer fields) {
@@ -134,6 +144,7 @@ public final class PeerStatus {
                 backupAgeSeconds.getAsDouble(),
                 heap,
                 replica.state().members().levels().toRecord(),
-                candidacy.get());
+                candidacy.get(),
+                FeatureLevel.supported());
     }
 }

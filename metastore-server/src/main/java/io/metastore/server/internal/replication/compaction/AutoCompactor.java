@@ -1,6 +1,7 @@
 package io.metastore.server.internal.replication.compaction;
 
 import io.metastore.server.config.AutoCompaction;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -8,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +26,7 @@ public final class AutoCompactor {
 
     private final AutoCompaction policy;
     private final LongSupplier currentRevision;
+    private final Supplier<RevisionGaps> gaps;
     private final BooleanSupplier isLeader;
     private final LongFunction<CompletableFuture<Boolean>> compact;
 
@@ -40,10 +43,12 @@ public final class AutoCompactor {
     public AutoCompactor(
             AutoCompaction policy,
             LongSupplier currentRevision,
+            Supplier<RevisionGaps> gaps,
             BooleanSupplier isLeader,
             LongFunction<CompletableFuture<Boolean>> compact) {
         this.policy = policy;
         this.currentRevision = currentRevision;
+        this.gaps = gaps;
         this.isLeader = isLeader;
         this.compact = compact;
     }
@@ -65,7 +70,7 @@ public final class AutoCompactor {
     /** The highest revision that the policy allows another member to compact to. Any thread. */
     public long limit() {
         if (policy instanceof AutoCompaction.Revisions revisions) {
-            return Math.max(0, currentRevision.getAsLong() - revisions.retention());
+            return Math.max(0, gaps.get().minus(currentRevision.getAsLong(), revisions.retention()));
         }
         return policy instanceof AutoCompaction.NearQuota ? Long.MAX_VALUE : expiredRevision;
     }
@@ -74,7 +79,7 @@ public final class AutoCompactor {
         if (policy instanceof AutoCompaction.Periodic periodic) {
             tickPeriodic(periodic);
         } else if (policy instanceof AutoCompaction.Revisions revisions) {
-            long target = currentRevision.getAsLong() - revisions.retention();
+            long target = gaps.get().minus(currentRevision.getAsLong(), revisions.retention());
             if (isLeader.getAsBoolean() && target > 0 && target != compactedTo) {
                 request(target, "revision");
             }

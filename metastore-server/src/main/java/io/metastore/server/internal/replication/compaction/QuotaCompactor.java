@@ -1,6 +1,7 @@
 package io.metastore.server.internal.replication.compaction;
 
 import io.metastore.storage.engine.EngineClosedException;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -58,6 +59,8 @@ public final class QuotaCompactor {
         List<String> retainingMembers();
 
         long compactedRevision();
+
+        RevisionGaps gaps();
 
         void compact(long revision) throws IOException, InterruptedException;
 
@@ -185,7 +188,7 @@ public final class QuotaCompactor {
             if (store.level(writeBytes) <= (step < HALVINGS_TO_RECENT ? TARGET_LEVEL : KEEP_RECENT_LEVEL)) {
                 break;
             }
-            store.compact((store.compactedRevision() + store.compactableRevision() + 1) / 2);
+            store.compact(store.gaps().middle(store.compactedRevision(), store.compactableRevision()));
             store.freeQuota();
         }
         LOG.info(

@@ -8,6 +8,7 @@ import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.server.internal.base.data.SpaceGuard;
 import io.metastore.server.internal.base.memory.HeapSpaceGuard;
 import io.metastore.server.internal.replication.Replica;
+import io.metastore.storage.mvcc.RevisionGaps;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
@@ -85,6 +86,11 @@ public final class ReplicaSpace implements QuotaCompactor.Store {
     @Override
     public long compactedRevision() {
         return Math.max(0, state.store().compactedRevision());
+    }
+
+    @Override
+    public RevisionGaps gaps() {
+        return state.store().gaps();
     }
 
     @Override

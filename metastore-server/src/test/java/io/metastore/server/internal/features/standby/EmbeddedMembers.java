@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.base.files.FileTrees;
+import io.metastore.server.internal.features.backup.SnapshotCommand;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import java.io.IOException;
@@ -104,14 +106,35 @@ final class EmbeddedMembers implements Members {
     }
 
     void start(IntStream members) {
-        String cluster = IntStream.range(0, peerUrls.size())
-                .mapToObj(i -> "m" + i + "=" + peerUrls.get(i))
-                .collect(Collectors.joining(","));
+        String cluster = initialCluster();
         CompletableFuture.allOf(members.filter(i -> !running.containsKey(i))
                         .mapToObj(i -> start(i, cluster))
                         .toArray(CompletableFuture[]::new))
                 .orTimeout(Client.BOUND.toSeconds(), TimeUnit.SECONDS)
                 .join();
+    }
+
+    private String initialCluster() {
+        return IntStream.range(0, peerUrls.size())
+                .mapToObj(i -> "m" + i + "=" + peerUrls.get(i))
+                .collect(Collectors.joining(","));
+    }
+
+    /** Stops all members, and replaces their data with the snapshot. */
+    void restore(Path snapshot, String... options) throws IOException {
+        close();
+        for (int i = 0; i < peerUrls.size(); i++) {
+            FileTrees.delete(dataDir(i));
+            List<String> line = new ArrayList<>(List.of(
+                    "restore",
+                    snapshot.toString(),
+                    "--data-dir=" + dataDir(i),
+                    "--name=m" + i,
+                    "--initial-cluster=" + initialCluster(),
+                    "--initial-advertise-peer-urls=" + peerUrls.get(i)));
+            line.addAll(List.of(options));
+            assertThat(SnapshotCommand.run(line, System.out, System.out)).isZero();
+        }
     }
 
     private CompletableFuture<?> start(int member, String cluster) {

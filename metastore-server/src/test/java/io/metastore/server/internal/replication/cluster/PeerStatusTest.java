@@ -9,6 +9,7 @@ import io.metastore.raft.PeerTransport;
 import io.metastore.server.internal.net.peer.PeerException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -28,7 +29,7 @@ class PeerStatusTest {
 
         assertThat(responses)
                 .containsExactly("0000000000000007" + "4000000000000000" + "0000000000000003" + "0000000000000004"
-                        + "00000000" + "ffffffff" + "0000000000000005" + "00000006");
+                        + "00000000" + "ffffffff" + "0000000000000005" + "00000006" + "00000007");
     }
 
     @Test
@@ -46,10 +47,14 @@ class PeerStatusTest {
                 .addProfiles(MemberProfile.newBuilder().setMemberId(9))
                 .build();
         PeerStatus.Report report = new PeerStatus.Report(
-                1, 2, Capacity.getDefaultInstance(), levels, new Candidacy(-3, Duration.ofSeconds(4), 2));
+                1, 2, Capacity.getDefaultInstance(), levels, new Candidacy(-3, Duration.ofSeconds(4), 2), 7);
         byte[] body = report.encode();
 
         assertThat(PeerStatus.Report.decode(body)).isEqualTo(report);
+        assertThat(PeerStatus.Report.decode(Arrays.copyOf(body, body.length - Integer.BYTES))
+                        .supportedLevel())
+                .as("a report of c54203ad")
+                .isEqualTo(4);
     }
 
     private void request(Executor executor) {
@@ -62,7 +67,8 @@ class PeerStatusTest {
                                         .setDataBytes(4)
                                         .build(),
                                 LevelRecord.getDefaultInstance(),
-                                new Candidacy(-1, Duration.ofNanos(5), 6)),
+                                new Candidacy(-1, Duration.ofNanos(5), 6),
+                                7),
                         executor)
                 .handle(1, new byte[0], new PeerTransport.Reply() {
                     @Override

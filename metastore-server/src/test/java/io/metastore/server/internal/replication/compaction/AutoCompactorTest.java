@@ -3,6 +3,7 @@ package io.metastore.server.internal.replication.compaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.config.AutoCompaction;
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,11 +15,12 @@ import org.junit.jupiter.api.Timeout;
 class AutoCompactorTest {
     private final List<Long> compactions = new ArrayList<>();
     private long revision = 1;
+    private RevisionGaps gaps = RevisionGaps.NONE;
     private boolean leader = true;
     private boolean succeeds = true;
 
     private AutoCompactor compactor(AutoCompaction policy) {
-        return new AutoCompactor(policy, () -> revision, () -> leader, target -> {
+        return new AutoCompactor(policy, () -> revision, () -> gaps, () -> leader, target -> {
             compactions.add(target);
             return CompletableFuture.completedFuture(succeeds);
         });
@@ -84,5 +86,17 @@ class AutoCompactorTest {
     @Test
     void disabledCompactorNeverRuns() {
         assertThat(compactor(new AutoCompaction.Off()).interval()).isZero();
+    }
+
+    @Test
+    void skippedRevisionsDoNotCountAsRetained() {
+        AutoCompactor compactor = compactor(new AutoCompaction.Revisions(10));
+        gaps = RevisionGaps.of(40, 900);
+        revision = 903;
+
+        compactor.tick();
+
+        assertThat(compactions).containsExactly(34L);
+        assertThat(compactor.limit()).isEqualTo(34);
     }
 }

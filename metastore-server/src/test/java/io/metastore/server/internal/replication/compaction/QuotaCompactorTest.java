@@ -2,6 +2,7 @@ package io.metastore.server.internal.replication.compaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.storage.mvcc.RevisionGaps;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -140,6 +141,11 @@ class QuotaCompactorTest {
         @Override
         public List<String> retainingMembers() {
             return List.of();
+        }
+
+        @Override
+        public RevisionGaps gaps() {
+            return RevisionGaps.NONE;
         }
 
         @Override

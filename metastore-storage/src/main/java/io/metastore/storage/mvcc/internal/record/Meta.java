@@ -29,6 +29,8 @@ public enum Meta {
     SIZE("mvcc.size"),
     /** The revision up to which the stored counts need no correction. */
     COUNTED("mvcc.counted"),
+    /** The bounds of the revisions that restores and forces have skipped. */
+    GAPS("mvcc.gaps"),
     /** Present while a large batch is partly written: the revision before it, and the number of its chunks. */
     STAGED("mvcc.staged");
 

@@ -120,7 +120,7 @@ public final class ReadTxn {
         if (requested > revision) {
             throw new EtcdException(EtcdError.FUTURE_REVISION);
         }
-        if (!dependOn(requested)) {
+        if (!dependOn(requested) || state.gaps().contains(requested)) {
             throw new EtcdException(EtcdError.COMPACTED);
         }
     }

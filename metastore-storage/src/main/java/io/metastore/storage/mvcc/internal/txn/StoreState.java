@@ -6,6 +6,7 @@ import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.StateExcerpt;
 import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.mvcc.RevisionGaps;
 import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
 import io.metastore.storage.mvcc.internal.cache.InlineValues;
 import io.metastore.storage.mvcc.internal.cache.RecordCache;
@@ -51,6 +52,7 @@ public final class StoreState {
     // Written by the apply thread once the engine holds the batch; read by all.
     private volatile long currentRevision;
     private volatile long compactedRevision;
+    private volatile RevisionGaps gaps = RevisionGaps.NONE;
 
     /** Seqlock for snapshot restore: odd while a restore runs. Changed under the write lock. */
     private final AtomicInteger epoch = new AtomicInteger();
@@ -108,6 +110,15 @@ public final class StoreState {
 
     public long compactedRevision() {
         return compactedRevision;
+    }
+
+    public RevisionGaps gaps() {
+        return gaps;
+    }
+
+    /** Apply thread: call it before the revision that follows a new gap is published. */
+    public void publishGaps(RevisionGaps next) {
+        gaps = next;
     }
 
     public ReadPins pins() {
@@ -271,10 +282,11 @@ public final class StoreState {
         size.load(engine, history);
     }
 
-    /** Derives the revision from the newest history record, or from a compaction that erased it. */
+    /** Derives the revision from the newest history record, or from a later compaction or gap. */
     private void loadRevisions() {
         compactedRevision = storedCompaction(engine);
         pins.reset(compactedRevision);
+        gaps = RevisionGaps.read(engine);
         currentRevision = storedRevision(engine, history.newest());
     }
 
@@ -285,7 +297,13 @@ public final class StoreState {
 
     private static long storedRevision(EngineReader engine, long newestRecord) {
         long[] staged = Meta.STAGED.read(engine, 0, 0);
-        return staged[1] > 0 ? staged[0] : Math.max(1, Math.max(newestRecord, storedCompaction(engine)));
+        return staged[1] > 0
+                ? staged[0]
+                : Math.max(
+                        Math.max(1, newestRecord),
+                        Math.max(
+                                storedCompaction(engine),
+                                RevisionGaps.read(engine).end()));
     }
 
     private static long storedCompaction(EngineReader engine) {

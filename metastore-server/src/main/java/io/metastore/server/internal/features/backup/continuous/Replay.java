@@ -122,6 +122,11 @@ final class Replay implements AutoCloseable {
             }
         }
         if (atTarget == null) {
+            if (state.store().gaps().contains(point.revision())) {
+                throw new IOException(
+                        "revision " + point.revision() + " is not restorable; a restore or a force has skipped it."
+                                + " If an abandoned timeline has it, pass --timeline");
+            }
             requireRevision(point.revision());
         }
         EngineSnapshot result = atTarget == null ? snapshot() : atTarget;
@@ -144,8 +149,9 @@ final class Replay implements AutoCloseable {
         List<Command> commands = commands(entry).stream()
                 .flatMap(command -> split(command, revision))
                 .toList();
-        // An exact entry ends after the target revision, so its last command is never needed.
-        for (Command command : commands.subList(0, Math.max(0, commands.size() - (after.exact() ? 1 : 0)))) {
+        // An exact entry ends after the target revision, so its last command is needed only to learn of a gap.
+        boolean skips = commands.stream().anyMatch(Command.SkipRevisions.class::isInstance);
+        for (Command command : commands.subList(0, Math.max(0, commands.size() - (after.exact() && !skips ? 1 : 0)))) {
             atTarget = state.store().currentRevision() == revision ? snapshot() : null;
             var unused = state.apply(command, after.index(), after.term());
             commit();

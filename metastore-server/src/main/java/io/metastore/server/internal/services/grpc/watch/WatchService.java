@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** etcdserverpb.Watch: one {@link WatchStream} per call, on the event loop of its connection. */
@@ -44,6 +45,7 @@ public final class WatchService implements AutoCloseable {
 
     /**
      * The service's dependencies.
+     * @param historyId the ID of the cluster's history, or 0 if it has none yet
      * @param shared the executor for calls without an event loop; must run tasks serially
      * @param progressInterval the interval of progress notifications for idle watches that
      * requested them
@@ -54,6 +56,7 @@ public final class WatchService implements AutoCloseable {
     public record Parts(
             WatchHub hub,
             ResponseHeaders headers,
+            LongSupplier historyId,
             WatchAccess access,
             LeaderMonitor leader,
             BooleanSupplier learner,

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchRequest;
+import io.metastore.internal.remote.Headers;
 import io.metastore.server.internal.base.memory.MemoryUse;
 import io.metastore.server.internal.replication.LoopContext;
 import io.metastore.server.internal.services.grpc.interceptor.CallChecks;
@@ -110,7 +111,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         onLane(() -> {
             if (!closed) {
                 watches = parts.hub().open(this, guard);
-                call.sendHeaders(new Metadata());
+                call.sendHeaders(responseHeaders());
                 call.request(1);
             }
         });
@@ -394,5 +395,14 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         guard.close();
         eventMemory.close();
         whenClosed.accept(this);
+    }
+
+    private Metadata responseHeaders() {
+        Metadata headers = new Metadata();
+        long history = parts.historyId().getAsLong();
+        if (history != 0) {
+            headers.put(Headers.HISTORY, Long.toHexString(history));
+        }
+        return headers;
     }
 }

@@ -69,6 +69,7 @@ final class SteppedMember implements AutoCloseable {
         WatchService service = new WatchService(new WatchService.Parts(
                 hub,
                 new ResponseHeaders(1, 1, () -> 1),
+                () -> 0,
                 WatchAccess.of(access, rechecks),
                 new LeaderMonitor(() -> true),
                 () -> false,

@@ -67,6 +67,7 @@ final class WatchServerFixture implements AutoCloseable {
         service = new WatchService(new WatchService.Parts(
                 hub,
                 headers,
+                () -> 0,
                 access,
                 monitor,
                 () -> false,

@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * deadline, and {@link #demote} switches back. {@link #resume} undoes a demotion.
  * <p>After its deadline a lease is expiring and cannot be renewed, so a pending revocation never
  * undoes an acknowledged renewal.
+ * <p>A new leader counts from a lease's last checkpoint, or else from its TTL. A checkpoint is due
+ * when a lease has gone unrenewed for half of its TTL, and again after each third of the rest. A
+ * lease that is renewed on time therefore has none.
+ *
  * <p>Thread-safe. The lock is held for a few map and heap operations, except in {@code promote},
  * {@code resume}, {@code reset} and {@code idsByRemaining}, which visit all leases.
  */
@@ -28,10 +32,11 @@ public final class ExpiryQueue implements LeaseListener {
     /** The delay before the leader retries a revocation that was not applied. */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** A new leader spaces simultaneous expiries by this interval: at most 4,000 per second. */
-    private static final long SPREAD_NANOS = TimeUnit.SECONDS.toNanos(1) / 4000;
+    /** Clients renew after a third of the TTL, and some up to a second later. */
+    private static final long MIN_CHECKPOINT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final long CHECKPOINT_NANOS = TimeUnit.MINUTES.toNanos(5);
+    /** The longest wait for the checkpoint of a lease that has not been renewed since a leader change. */
+    private static final long MAX_CHECKPOINT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private final LongSupplier nanoTime;
     private final long origin;
@@ -49,6 +54,9 @@ public final class ExpiryQueue implements LeaseListener {
 
     @GuardedBy("lock")
     private boolean primary;
+
+    @GuardedBy("lock")
+    private long maxCheckpointNanos = Long.MAX_VALUE;
 
     /**
      * The remaining TTL of a lease, for the leader to replicate.
@@ -70,16 +78,18 @@ public final class ExpiryQueue implements LeaseListener {
             this.lease = lease;
             this.checkpointed = lease.remainingSeconds() > 0;
         }
-
-        int compareByDeadline(Entry that) {
-            int byDeadline = Long.compare(deadline, that.deadline);
-            return byDeadline != 0 ? byDeadline : Long.compare(lease.id(), that.lease.id());
-        }
     }
 
     public ExpiryQueue(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.origin = nanoTime.getAsLong();
+    }
+
+    /** Checkpoints every long lease at least each five minutes, even one that is renewed on time. */
+    public void checkpointOften() {
+        synchronized (lock) {
+            maxCheckpointNanos = MAX_CHECKPOINT_NANOS;
+        }
     }
 
     @Override
@@ -88,7 +98,7 @@ public final class ExpiryQueue implements LeaseListener {
             Entry entry = new Entry(lease);
             entries.put(lease.id(), entry);
             if (primary) {
-                count(entry, after(now(), lease.ttlSeconds()));
+                restart(entry, now());
             }
         }
     }
@@ -99,7 +109,25 @@ public final class ExpiryQueue implements LeaseListener {
             Entry entry = entries.get(lease.id());
             if (entry != null) {
                 entry.lease = lease;
-                entry.checkpointed = lease.remainingSeconds() > 0;
+                if (lease.remainingSeconds() > 0 && !entry.checkpointed) {
+                    entry.checkpointed = true;
+                    if (primary) {
+                        checkpoints.set(entry.checkpoint, now()); // replaces a late one of a former leader
+                    }
+                }
+            }
+        }
+    }
+
+    /**
+     * Reports that a clearing of the lease's checkpoint was applied, and that no checkpoint was taken since it was proposed.
+     * {@link #checkpointed} cannot tell, because a later checkpoint may be in flight.
+     */
+    public void cleared(long id) {
+        synchronized (lock) {
+            Entry entry = entries.get(id);
+            if (entry != null) {
+                entry.checkpointed = entry.lease.remainingSeconds() > 0;
             }
         }
     }
@@ -141,8 +169,7 @@ public final class ExpiryQueue implements LeaseListener {
 
     /**
      * Starts tracking expiry. Each lease gets its replicated remaining TTL, plus {@code
-     * extensionNanos} for the time in which it could not be renewed. Simultaneous expiries are
-     * spread out.
+     * extensionNanos} for the time in which it could not be renewed.
      */
     public void promote(long extensionNanos) {
         synchronized (lock) {
@@ -169,11 +196,9 @@ public final class ExpiryQueue implements LeaseListener {
                 if (entry.expiring) {
                     ends.set(entry.end, earliest);
                 } else if (entry.deadline == Long.MAX_VALUE) {
-                    count(entry, after(now, entry.lease.secondsToCount()));
+                    restart(entry, now);
                 } else {
-                    if (isLong(entry)) {
-                        checkpoints.set(entry.checkpoint, entry.checkpoint.deadline());
-                    }
+                    checkpoints.set(entry.checkpoint, Math.max(entry.checkpoint.deadline(), earliest));
                     count(entry, Math.max(entry.deadline, earliest));
                 }
             }
@@ -219,7 +244,7 @@ public final class ExpiryQueue implements LeaseListener {
                 }
                 return new Renewal.Expiring(entry.revocation);
             }
-            count(entry, after(now, entry.lease.ttlSeconds()));
+            restart(entry, now);
             return new Renewal.Renewed(entry.lease.ttlSeconds(), entry.checkpointed);
         }
     }
@@ -247,7 +272,7 @@ public final class ExpiryQueue implements LeaseListener {
     /**
      * Returns up to {@code max} expired leases and marks them as expiring. They are returned again
      * unless revoked soon. With very many leases, more may be due even after a short result; {@link
-     * #nanosToNext} is then 0.
+     * #nanosToNextEnd} is then 0.
      */
     public List<Long> takeExpired(int max) {
         synchronized (lock) {
@@ -264,26 +289,31 @@ public final class ExpiryQueue implements LeaseListener {
     }
 
     /**
-     * Returns up to {@code max} long leases that are due for a checkpoint.
+     * Returns up to {@code max} leases that are due for a checkpoint. Their renewals must clear it from now on.
      */
     public List<Checkpoint> takeCheckpoints(int max) {
-        synchronized (lock) {
-            long now = now();
-            List<Checkpoint> due = new ArrayList<>();
-            for (Timer<Entry> timer : checkpoints.pollDue(now, max)) {
-                Entry entry = timer.owner();
-                long left = entry.deadline - now;
-                if (entry.expiring || left <= CHECKPOINT_NANOS) {
-                    continue;
+        List<Checkpoint> due = new ArrayList<>();
+        boolean more = true;
+        while (more && due.size() < max) {
+            // In steps, so that renewals get the lock while the timers of very many renewed leases are requeued.
+            synchronized (lock) {
+                long now = now();
+                for (Timer<Entry> timer : checkpoints.pollDue(now, max - due.size())) {
+                    Entry entry = timer.owner();
+                    long left = entry.deadline - now;
+                    if (entry.expiring || left <= 0) {
+                        continue;
+                    }
+                    // Round up, so that the replicated TTL is never shorter than the client expects.
+                    long seconds = (left - 1) / TimeUnit.SECONDS.toNanos(1) + 1;
+                    due.add(new Checkpoint(entry.lease.id(), Math.min(seconds, entry.lease.ttlSeconds())));
+                    entry.checkpointed = true;
+                    checkpointAfter(entry, now, Math.min(left / 3, maxCheckpointNanos));
                 }
-                // Round up, so that the replicated TTL is never shorter than the client expects.
-                long seconds = (left + TimeUnit.SECONDS.toNanos(1) - 1) / TimeUnit.SECONDS.toNanos(1);
-                due.add(new Checkpoint(entry.lease.id(), Math.min(seconds, entry.lease.ttlSeconds())));
-                entry.checkpointed = true;
-                checkpoints.set(timer, now + CHECKPOINT_NANOS);
+                more = checkpoints.next() <= now;
             }
-            return due;
         }
+        return due;
     }
 
     /**
@@ -292,16 +322,6 @@ public final class ExpiryQueue implements LeaseListener {
     public long nanosToNextEnd() {
         synchronized (lock) {
             return nanosTo(ends.next());
-        }
-    }
-
-    /**
-     * The time until the next expiry or checkpoint. Only for callers of {@link #takeCheckpoints},
-     * because a checkpoint stays due until it is taken.
-     */
-    public long nanosToNext() {
-        synchronized (lock) {
-            return nanosTo(Math.min(ends.next(), checkpoints.next()));
         }
     }
 
@@ -344,31 +364,32 @@ public final class ExpiryQueue implements LeaseListener {
     @GuardedBy("lock")
     private void countAll(long extensionNanos) {
         long now = now();
-        List<Entry> all = new ArrayList<>(entries.values());
-        for (Entry entry : all) {
+        for (Entry entry : entries.values()) {
             entry.expiring = false;
-            entry.deadline = saturatedAdd(after(now, entry.lease.secondsToCount()), extensionNanos);
+            entry.checkpointed = entry.lease.remainingSeconds() > 0;
+            count(entry, saturatedAdd(after(now, entry.lease.secondsToCount()), extensionNanos));
+            // Without the maximum, a lease of an hour would outlive leaders that change every 20 minutes.
+            long wait = (entry.deadline - now) / (entry.checkpointed ? 3 : 2);
+            checkpointAfter(entry, now, Math.min(wait, MAX_CHECKPOINT_NANOS));
         }
-        all.sort(Entry::compareByDeadline);
-        long earliest = Long.MIN_VALUE;
-        for (Entry entry : all) {
-            long deadline = Math.max(entry.deadline, earliest);
-            count(entry, deadline);
-            earliest = saturatedAdd(deadline, SPREAD_NANOS);
-        }
+    }
+
+    /** Gives the lease its full TTL. */
+    @GuardedBy("lock")
+    private void restart(Entry entry, long now) {
+        count(entry, after(now, entry.lease.ttlSeconds()));
+        checkpointAfter(entry, now, Math.min((entry.deadline - now) / 2, maxCheckpointNanos));
     }
 
     @GuardedBy("lock")
     private void count(Entry entry, long deadline) {
         entry.deadline = deadline;
         ends.set(entry.end, deadline);
-        if (isLong(entry) && !entry.checkpoint.isSet()) {
-            checkpoints.set(entry.checkpoint, now() + CHECKPOINT_NANOS);
-        }
     }
 
-    private static boolean isLong(Entry entry) {
-        return TimeUnit.SECONDS.toNanos(entry.lease.ttlSeconds()) > CHECKPOINT_NANOS;
+    @GuardedBy("lock")
+    private void checkpointAfter(Entry entry, long now, long waitNanos) {
+        checkpoints.set(entry.checkpoint, now + Math.max(waitNanos, MIN_CHECKPOINT_NANOS));
     }
 
     @GuardedBy("lock")

@@ -60,7 +60,7 @@ class ExpiryQueueTest {
 
         time.advance(Duration.ofSeconds(9));
         assertThat(queue.takeExpired(10)).isEmpty();
-        assertThat(queue.nanosToNext()).isEqualTo(Duration.ofSeconds(1).toNanos());
+        assertThat(queue.nanosToNextEnd()).isEqualTo(Duration.ofSeconds(1).toNanos());
         time.advance(Duration.ofSeconds(1));
         assertThat(queue.takeExpired(10)).containsExactly(1L);
     }
@@ -120,7 +120,7 @@ class ExpiryQueueTest {
         assertThat(queue.takeExpired(10)).isEmpty();
         assertThat(queue.renew(1)).isInstanceOf(NotPrimary.class);
         assertThat(queue.remainingNanos(1)).isEmpty();
-        assertThat(queue.nanosToNext()).isEqualTo(Long.MAX_VALUE);
+        assertThat(queue.nanosToNextEnd()).isEqualTo(Long.MAX_VALUE);
 
         queue.promote(0);
         queue.demote();
@@ -168,30 +168,40 @@ class ExpiryQueueTest {
     void renewalRequestsClearingOfCheckpoint() {
         queue.promote(0);
         queue.granted(new Lease(1, 1000, 0));
-        time.advance(Duration.ofMinutes(5));
-        assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(1, 700));
+        time.advance(Duration.ofSeconds(500));
+        assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(1, 500));
 
         assertThat(queue.renew(1)).isEqualTo(new Renewed(1000, true)); // the checkpoint is not applied yet
-        queue.checkpointed(new Lease(1, 1000, 700));
+        queue.checkpointed(new Lease(1, 1000, 0)); // an earlier clearing that had timed out
+        assertThat(queue.renew(1)).isEqualTo(new Renewed(1000, true));
+        queue.checkpointed(new Lease(1, 1000, 500));
         assertThat(queue.renew(1)).isEqualTo(new Renewed(1000, true));
         queue.checkpointed(new Lease(1, 1000, 0));
+        queue.cleared(1);
         assertThat(queue.renew(1)).isEqualTo(new Renewed(1000, false));
     }
 
     @Test
-    void checkpointsAreForLongLeasesAndComeEveryFiveMinutes() {
+    void checkpointsComeAfterHalfTheTtlAndEachThirdOfTheRest() {
         queue.promote(0);
-        queue.granted(new Lease(1, 300, 0));
-        queue.granted(new Lease(2, 1000, 0));
+        queue.granted(new Lease(1, 1800, 0));
 
-        time.advance(Duration.ofSeconds(299));
-        assertThat(queue.takeCheckpoints(10)).isEmpty();
-        time.advance(Duration.ofSeconds(1));
-        assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(2, 700));
-        time.advance(Duration.ofMinutes(5));
-        assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(2, 400));
-        time.advance(Duration.ofMinutes(5)); // 100 s left: too short for another checkpoint
-        assertThat(queue.takeCheckpoints(10)).isEmpty();
+        for (long[] step : new long[][] {{900, 900}, {300, 600}, {200, 400}}) {
+            time.advance(Duration.ofSeconds(step[0]).minus(ONE_NANO));
+            assertThat(queue.takeCheckpoints(10)).isEmpty();
+            time.advance(ONE_NANO);
+            assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(1, step[1]));
+        }
+    }
+
+    @Test
+    void lateCheckpointOfAFormerLeaderIsReplaced() {
+        queue.promote(0);
+        queue.granted(new Lease(1, 60, 0));
+
+        queue.checkpointed(new Lease(1, 60, 5));
+
+        assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(1, 60));
     }
 
     @Test
@@ -223,22 +233,12 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void tenThousandLeasesDueTogetherAreSpreadOverLessThanThreeSeconds() {
+    void manyLeasesDoNotExtendEachOther() {
         LongStream.rangeClosed(1, 10_000).forEach(id -> queue.granted(new Lease(id, 10, 0)));
         queue.promote(ELECTION.toNanos());
 
         time.advance(Duration.ofSeconds(11));
-        assertThat(revokeExpired()).isEqualTo(1);
-        time.advance(Duration.ofSeconds(1));
-        assertThat(revokeExpired()).isEqualTo(4_000);
-        time.advance(Duration.ofSeconds(2));
-        assertThat(revokeExpired()).isEqualTo(5_999);
-    }
-
-    private int revokeExpired() {
-        List<Long> expired = queue.takeExpired(20_000);
-        expired.forEach(queue::revoked);
-        return expired.size();
+        assertThat(queue.takeExpired(20_000)).hasSize(10_000);
     }
 
     @Test
@@ -249,7 +249,7 @@ class ExpiryQueueTest {
 
         assertThat(queue.takeExpired(1000)).hasSize(1000);
         assertThat(queue.takeExpired(1000)).hasSize(1000);
-        assertThat(queue.nanosToNext()).isZero();
+        assertThat(queue.nanosToNextEnd()).isZero();
         assertThat(queue.takeExpired(1000)).hasSize(500);
     }
 
@@ -269,7 +269,7 @@ class ExpiryQueueTest {
 
         time.advance(Duration.ofSeconds(60));
         List<Long> expired = new ArrayList<>();
-        while (queue.nanosToNext() == 0) {
+        while (queue.nanosToNextEnd() == 0) {
             expired.addAll(queue.takeExpired(1000));
         }
         assertThat(expired).hasSize(leases).doesNotHaveDuplicates();

@@ -193,7 +193,7 @@ final class GrantedLease implements Lease, Futures.Releasable {
         revoke(rpc.inTrace());
     }
 
-    /** An outage does not expire the lease, because a new leader restarts its time to live. So only closing the client stops this. */
+    /** An outage does not expire the lease, because time without a leader does not count. So only closing the client stops this. */
     private void revoke(Rpc traced) {
         traced.call(
                         LeaseGrpc.getLeaseRevokeMethod(),

@@ -2,10 +2,7 @@ package io.metastore.server.internal.replication.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.LeaseCheckpoint;
-import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.storage.lease.ExpiryQueue;
-import io.metastore.storage.lease.ExpiryQueue.Checkpoint;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.lease.Renewal;
@@ -63,6 +60,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     private final Executor replies;
     private final LongSupplier nanoTime;
     private final Settings settings;
+    private final CheckpointWriter checkpoints;
 
     private final LongAdder renewals = new LongAdder();
     private final LongAdder expirations = new LongAdder();
@@ -83,10 +81,9 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
      * Lease timing settings.
      * @param electionTimeout a new leader extends each lease by this, because clients could not
      * renew during the election
-     * @param checkpoints whether the remaining TTL of long leases is replicated every five minutes,
-     * so that a new leader does not restart from the full TTL
+     * @param frequentCheckpoints see {@link ExpiryQueue#checkpointOften}
      */
-    public record Settings(Duration electionTimeout, boolean checkpoints) {}
+    public record Settings(Duration electionTimeout, boolean frequentCheckpoints) {}
 
     /**
      * Creates a keeper without starting it.
@@ -108,6 +105,10 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         this.replies = replies;
         this.nanoTime = nanoTime;
         this.settings = settings;
+        this.checkpoints = new CheckpointWriter(queue, leader, submit, this::wake, nanoTime.getAsLong());
+        if (settings.frequentCheckpoints()) {
+            queue.checkpointOften();
+        }
     }
 
     // Any thread
@@ -231,6 +232,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
             }
         }
         queue.demote();
+        checkpoints.failWaiting();
     }
 
     private interface AsyncOperation<T> {
@@ -278,7 +280,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         if (renewal instanceof Renewal.Renewed renewed) {
             renewals.increment();
             return renewed.clearCheckpoint()
-                    ? clearCheckpoint(id).thenApply(cleared -> renewed.ttlSeconds())
+                    ? checkpoints.clear(id).thenApply(cleared -> renewed.ttlSeconds())
                     : CompletableFuture.completedFuture(renewed.ttlSeconds());
         }
         if (renewal instanceof Renewal.Expiring expiring) {
@@ -292,11 +294,6 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
             return failed(EtcdError.NOT_PRIMARY_LESSOR);
         }
         return CompletableFuture.completedFuture(0L);
-    }
-
-    /** Clears the checkpoint, so that a renewal promises no more time than the next leader would grant. */
-    private CompletableFuture<Outcome.Applied> clearCheckpoint(long id) {
-        return submit.apply(checkpoint(List.of(new Checkpoint(id, 0)))).thenApply(Outcome::orThrow);
     }
 
     private static <T> CompletableFuture<T> failed(EtcdError error) {
@@ -322,18 +319,16 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     long round() {
         OptionalLong term = countIfLeading();
         if (term.isEmpty()) {
+            checkpoints.failWaiting();
             return MAX_PAUSE_NANOS;
         }
-        if (settings.checkpoints()) {
-            proposeCheckpoints();
-        }
-
+        checkpoints.write(term.getAsLong(), nanoTime.getAsLong());
         if (isRevoking()) {
             return MAX_PAUSE_NANOS; // its completion wakes this thread
         }
         List<Long> expired = takeExpired();
         if (expired.isEmpty()) {
-            return Math.min(MAX_PAUSE_NANOS, settings.checkpoints() ? queue.nanosToNext() : queue.nanosToNextEnd());
+            return Math.min(MAX_PAUSE_NANOS, queue.nanosToNextEnd());
         }
         proposeEnd(expired, term.getAsLong());
         return isRevoking() ? MAX_PAUSE_NANOS : 0;
@@ -379,22 +374,5 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                     }
                     wake();
                 });
-    }
-
-    private void proposeCheckpoints() {
-        List<Checkpoint> due = queue.takeCheckpoints(MAX_BATCH);
-        if (!due.isEmpty()) {
-            var unused = submit.apply(checkpoint(due)).exceptionally(failure -> {
-                LOG.warn("failed to write lease checkpoints count={}", due.size(), failure);
-                return null;
-            });
-        }
-    }
-
-    private static Command checkpoint(List<Checkpoint> checkpoints) {
-        LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
-        checkpoints.forEach(checkpoint -> request.addCheckpoints(
-                LeaseCheckpoint.newBuilder().setID(checkpoint.id()).setRemainingTTL(checkpoint.remainingSeconds())));
-        return new Command.LeaseCheckpoint(request.build());
     }
 }

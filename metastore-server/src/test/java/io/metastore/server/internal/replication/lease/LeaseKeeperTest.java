@@ -33,6 +33,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
 class LeaseKeeperTest {
@@ -199,7 +202,8 @@ class LeaseKeeperTest {
         leader.term = OptionalLong.of(2);
         leader.unapplied.forEach(log::submit);
         leader.allApplied.complete(null);
-        assertThat(waiting.stream().map(CompletableFuture::join)).containsExactly(10L, 10L, 0L, 0L, 0L);
+        keeper.round();
+        assertThat(waiting.stream().map(renewal -> renewal.getNow(-1L))).containsExactly(10L, 10L, 0L, 0L, 0L);
     }
 
     private static Command checkpointOf(long id) {
@@ -564,26 +568,88 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void longLeasesAndTheirRenewalsAreCheckpointed() {
+    void featureGateCheckpointsLongLeasesEveryFiveMinutes() {
         LeaseKeeper checkpointing = keeper(true);
         checkpointing.round();
         grant(1, 1000);
         advance(Duration.ofMinutes(5));
         checkpointing.round();
         assertThat(log.state.leases().find(1)).contains(new Lease(1, 1000, 700));
-
-        assertThat(checkpointing.renew(1).join()).isEqualTo(1000);
-        assertThat(log.state.leases().find(1)).contains(new Lease(1, 1000, 0));
     }
 
-    /** Otherwise the thread would spin, because a checkpoint that is never taken stays due. */
     @Test
-    void longLeaseCausesNoBusyLoopWithoutCheckpoints() {
+    void lateRenewalsShareAnEntryThatFollowsTheirCheckpoints() {
         keeper.round();
-        grant(1, 1000);
-        advance(Duration.ofMinutes(6));
+        grant(1, 10);
+        grant(2, 10);
+        log.proposed.clear();
+        advance(Duration.ofSeconds(6));
+        leader.confirmation = new CompletableFuture<>();
+        keeper.round();
+        CompletableFuture<Void> slowConfirmation = leader.confirmation;
+        leader.confirmation = CompletableFuture.completedFuture(null);
 
-        assertThat(keeper.round()).isEqualTo(PAUSE);
+        var renewals = List.of(keeper.renew(1), keeper.renew(2));
+        keeper.round();
+        assertThat(renewals).noneMatch(CompletableFuture::isDone);
+        slowConfirmation.complete(null);
+        assertThat(log.state.leases().find(1)).contains(new Lease(1, 10, 4));
+        keeper.round();
+
+        assertThat(renewals).allMatch(renewal -> renewal.getNow(0L) == 10);
+        assertThat(log.state.leases().all()).containsExactlyInAnyOrder(new Lease(1, 10, 0), new Lease(2, 10, 0));
+        assertThat(log.proposed).hasSize(2);
+    }
+
+    @Test
+    void timeWithoutAQuorumIsNotCheckpointed() {
+        keeper.round();
+        grant(1, 10);
+        leader.confirmation = new CompletableFuture<>();
+        advance(Duration.ofSeconds(9));
+        keeper.round();
+
+        elect();
+        leader.confirmation.complete(null);
+
+        assertExpiresIn(Duration.ofSeconds(10).plus(ELECTION), 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {2, 3, 5, 60, 3600})
+    void leaseThatIsRenewedOnTimeAddsNoEntries(long ttl) {
+        keeper.round();
+        grant(1, ttl);
+        for (int i = 0; i < 10; i++) {
+            advance(Duration.ofMillis(ttl * 1000 / 3 + 500)); // etcd's Go client checks twice a second
+            keeper.round();
+            assertThat(keeper.renew(1)).isCompletedWithValue(ttl);
+        }
+
+        assertThat(log.proposed).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 4", "20, 13", "60, 35", "3600, 600"})
+    void abandonedLeaseExpiresAlthoughLeadersChange(long ttl, long termSeconds) {
+        keeper.round();
+        grant(1, ttl);
+
+        long seconds = 0;
+        while (log.state.leases().size() > 0 && seconds < 3 * ttl) {
+            advance(Duration.ofSeconds(1));
+            if (++seconds % termSeconds == 0) {
+                elect();
+            }
+            keeper.round();
+        }
+
+        assertThat(seconds).isBetween(ttl, 3 * ttl - 1);
+    }
+
+    private void elect() {
+        leader.term = OptionalLong.of(leader.term() + 1);
+        keeper.round();
     }
 
     @Test

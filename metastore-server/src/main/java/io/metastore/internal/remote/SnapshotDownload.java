@@ -35,6 +35,13 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotDownload {
     public static final String PARTIAL_SUFFIX = ".part";
 
+    /** The trailer of a snapshot whose member had no leader. */
+    public static final Metadata.Key<String> UNCONFIRMED =
+            Metadata.Key.of("metastore-unconfirmed", Metadata.ASCII_STRING_MARSHALLER);
+
+    public static final String UNCONFIRMED_WARNING =
+            "the member has no leader, so the snapshot lacks any writes that other members have acknowledged without it";
+
     /** For this call, etcd 3.5 returns its internal auth errors. */
     private static final Map<String, EtcdError> INTERNAL_ERRORS = Map.of(
             "auth: invalid auth token", EtcdError.INVALID_AUTH_TOKEN,
@@ -48,6 +55,8 @@ public final class SnapshotDownload {
     /** Holds at most one chunk, and the final status. */
     private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
 
+    private volatile boolean unconfirmed;
+
     private SnapshotDownload(Route route, Duration maxSilence, Consumer<SnapshotResponse> onChunk) {
         this.route = route;
         this.maxSilence = maxSilence;
@@ -57,25 +66,26 @@ public final class SnapshotDownload {
     /**
      * Blocks until an owner-only, verified and fsynced file has replaced {@code file}. The timeout applies to each chunk.
      *
+     * @return false if the member reports that no quorum has confirmed its state
      * @throws CallException if the member fails or rejects the call
      */
-    public static void save(Invoker invoker, Path file) throws IOException, InterruptedException {
-        save(invoker, file, invoker.timeout(), chunk -> {});
+    public static boolean save(Invoker invoker, Path file) throws IOException, InterruptedException {
+        return save(invoker, file, invoker.timeout(), chunk -> {});
     }
 
     /** Waits up to {@code maxSilence} for each chunk, and passes it to {@code onChunk} once it is written. */
-    public static void save(Invoker invoker, Path file, Duration maxSilence, Consumer<SnapshotResponse> onChunk)
+    public static boolean save(Invoker invoker, Path file, Duration maxSilence, Consumer<SnapshotResponse> onChunk)
             throws IOException, InterruptedException {
         if (Files.isDirectory(file)) {
             throw new IOException(file + " is a directory");
         }
         Path directory = requireNonNull(file.toAbsolutePath().getParent());
         Path partial = Files.createTempFile(directory, file.getFileName() + ".", PARTIAL_SUFFIX);
+        boolean confirmed;
         try (AtomicFile out = new AtomicFile(file, partial)) {
-            BlockingCall.invokeLong(invoker, (route, channel) -> {
+            confirmed = BlockingCall.invokeLong(invoker, (route, channel) -> {
                 OutputStream content = Channels.newOutputStream(out.channel().truncate(0));
-                new SnapshotDownload(route, maxSilence, onChunk).fetch(channel, content);
-                return partial;
+                return new SnapshotDownload(route, maxSilence, onChunk).fetch(channel, content);
             });
             out.rename();
         } catch (ClosedByInterruptException stopped) {
@@ -88,9 +98,10 @@ public final class SnapshotDownload {
                 throw new IOException(file + " is complete, but may not survive a power failure: " + failure, failure);
             }
         }
+        return confirmed;
     }
 
-    private void fetch(Channel channel, OutputStream out) throws IOException, InterruptedException {
+    private boolean fetch(Channel channel, OutputStream out) throws IOException, InterruptedException {
         ClientCall<SnapshotRequest, SnapshotResponse> call =
                 channel.newCall(MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT);
         call.start(
@@ -103,6 +114,7 @@ public final class SnapshotDownload {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
+                        unconfirmed = trailers.containsKey(UNCONFIRMED);
                         received.add(status);
                     }
                 },
@@ -111,6 +123,7 @@ public final class SnapshotDownload {
             call.sendMessage(SnapshotRequest.getDefaultInstance());
             call.halfClose();
             copy(call, out);
+            return !unconfirmed;
         } finally {
             call.cancel("download finished", null);
         }

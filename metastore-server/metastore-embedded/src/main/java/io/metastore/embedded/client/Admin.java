@@ -54,6 +54,9 @@ public interface Admin {
     /**
      * Saves a backup in etcd's snapshot format, for {@code metastore snapshot restore}. An existing file is replaced only by a
      * complete and verified one. The timeout applies to each chunk.
+     *
+     * <p>The backup has every write that was acknowledged before this call. A member that has no leader for 7 s cannot know
+     * those writes. It sends the state that it has, and this method logs a warning.
      */
     void snapshot(Path file) throws IOException;
 }

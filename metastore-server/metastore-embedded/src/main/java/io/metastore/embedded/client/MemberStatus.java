@@ -7,7 +7,8 @@ package io.metastore.embedded.client;
  * @param version the etcd version that the member implements
  * @param sizeBytes the size that counts against the quota
  * @param sizeInUseBytes the size after a defragmentation
- * @param quotaBytes negative if there is no quota, and 0 for etcd before 3.6. The memory budget also limits an in-memory member.
+ * @param quotaBytes negative if there is no quota, and 0 for etcd before 3.6. An in-memory member reports the size that
+ *     fits in its memory budget, if that is less.
  */
 public record MemberStatus(
         long clusterId,

@@ -34,9 +34,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Converts administrative operations to requests of the Cluster and Maintenance services. */
 final class AdminCalls implements Admin {
+    private static final Logger LOG = LoggerFactory.getLogger(AdminCalls.class);
+
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
     private static final Duration MIN_RECLAIM_TIMEOUT = Duration.ofMinutes(10);
 
@@ -221,7 +225,9 @@ final class AdminCalls implements Admin {
             throw ClientRuntime.closedError();
         }
         try {
-            SnapshotDownload.save(rpc.invoker(), file);
+            if (!SnapshotDownload.save(rpc.invoker(), file)) {
+                LOG.warn("{} file={}", SnapshotDownload.UNCONFIRMED_WARNING, file);
+            }
         } catch (CallException failure) {
             throw Errors.ofRead(failure);
         } catch (InterruptedException interrupted) {

@@ -5,6 +5,7 @@ import static io.metastore.server.config.Subcommands.flagWithValue;
 import static io.metastore.server.config.Subcommands.text;
 import static io.metastore.server.config.Subcommands.writeOut;
 
+import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.S3Config;
@@ -76,7 +77,11 @@ public final class SnapshotCommand {
                     "snapshot must be requested to one selected node, not multiple [%s]"
                             .formatted(String.join(" ", connection.endpoints())));
         }
-        String version = new SnapshotSave(connection, Progress.onTerminal(err)).to(Path.of(file));
+        SnapshotSave save = new SnapshotSave(connection, Progress.onTerminal(err));
+        String version = save.to(Path.of(file));
+        if (!save.isConfirmed()) {
+            err.println("Warning: " + SnapshotDownload.UNCONFIRMED_WARNING);
+        }
         out.println("Snapshot saved at " + file);
         if (!version.isEmpty()) {
             out.println("Server version " + version);

@@ -22,6 +22,7 @@ final class SnapshotSave {
     private final Progress progress;
     private String version = "";
     private long savedBytes;
+    private boolean confirmed;
 
     SnapshotSave(ConnectionOptions connection, Progress progress) {
         this.connection = connection;
@@ -40,7 +41,7 @@ final class SnapshotSave {
         }
         try (CommandClient client = connection.connect()) {
             deleteKilledDownloads(directory, file);
-            SnapshotDownload.save(client.invoker(), file, MAX_SILENCE, this::onChunk);
+            confirmed = SnapshotDownload.save(client.invoker(), file, MAX_SILENCE, this::onChunk);
             return version;
         } catch (CallException failure) {
             throw new IOException(failure.getMessage(), failure);
@@ -52,6 +53,11 @@ final class SnapshotSave {
         } finally {
             progress.end();
         }
+    }
+
+    /** Whether the member saw no reason to doubt that the saved file has all acknowledged writes. */
+    boolean isConfirmed() {
+        return confirmed;
     }
 
     private static void deleteKilledDownloads(Path directory, Path file) throws IOException {

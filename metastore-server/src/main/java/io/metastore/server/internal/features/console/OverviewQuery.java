@@ -110,7 +110,7 @@ final class OverviewQuery {
                         ? new Storage(
                                 state.dbSize(),
                                 state.dbSizeInUse(),
-                                replica.quota().bytes())
+                                replica.quota().reportedBytes())
                         : null,
                 members,
                 state.alarms().active(AlarmType.NONE).stream()

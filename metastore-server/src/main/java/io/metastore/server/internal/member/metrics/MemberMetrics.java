@@ -110,7 +110,7 @@ public final class MemberMetrics {
         metrics.gauge(
                 "etcd_server_quota_backend_bytes",
                 "Current backend storage quota size in bytes.",
-                replica.quota()::bytes);
+                replica.quota()::reportedBytes);
         parts.features()
                 .forEach(feature -> metrics.gauge(
                         "etcd_server_feature_enabled",

@@ -76,7 +76,8 @@ final class Replicating {
         if (config.corruptionChecks().atStart()) {
             InitialCheck.run(memberId, state, identified.hashes());
         }
-        Quota quota = state.quota(config.quotaBytes());
+        Quota quota = state.quota(config.quotaBytes())
+                .within(opened.engine(), context.memory().engineBytes());
         OwnProposals own = new OwnProposals(memberId, context.memory().proposalBytes());
         Applier applier = createApplier(opened, memberId, quota, own);
 

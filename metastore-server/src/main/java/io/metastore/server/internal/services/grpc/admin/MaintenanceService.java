@@ -46,6 +46,7 @@ import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.DiskSpaceException;
 import io.metastore.storage.state.Outcome;
+import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -66,7 +67,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private final Executor defrag;
     private final ResponseHeaders headers;
     private final Access access;
-    private final long quotaBytes;
+    private final Quota quota;
+    private final SnapshotBarrier snapshotBarrier;
     private final LeadershipTransfer handover;
     private final Downgrades downgrades;
     private final BooleanSupplier learner;
@@ -93,7 +95,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         this.defrag = defrag;
         this.headers = headers;
         this.access = access;
-        this.quotaBytes = replica.quota().bytes();
+        this.quota = replica.quota();
+        this.snapshotBarrier = new SnapshotBarrier(replica.raft(), replica.applier());
         this.handover = handover;
         this.downgrades = downgrades;
         this.learner = learner;
@@ -112,7 +115,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 .setRaftAppliedIndex(raft.appliedIndex())
                 .setDbSizeInUse(state.dbSizeInUse())
                 .setStorageVersion(storageVersion())
-                .setDbSizeQuota(quotaBytes)
+                .setDbSizeQuota(quota.reportedBytes())
                 .setIsLearner(learner.getAsBoolean())
                 .setDowngradeInfo(downgrades.info());
         if (leadership.leaderMemberId() == 0) {
@@ -258,7 +261,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         String version = storageVersion();
         ServerCallStreamObserver<SnapshotResponse> call = (ServerCallStreamObserver<SnapshotResponse>) client;
         SnapshotDigest digest = new SnapshotDigest(readers, state::appliedIndex);
-        new SnapshotStream(() -> state.backup(version), version, admin, call, digest, isOverNetwork()).start();
+        new SnapshotStream(() -> state.backup(version), version, admin, call, digest, isOverNetwork())
+                .start(snapshotBarrier.pass(call::isCancelled));
     }
 
     /**

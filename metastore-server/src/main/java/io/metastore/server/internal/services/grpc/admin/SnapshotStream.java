@@ -2,12 +2,16 @@ package io.metastore.server.internal.services.grpc.admin;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.metastore.api.rpc.SnapshotResponse;
+import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.server.internal.services.grpc.wire.GrpcErrors;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.internal.Refusal;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -63,6 +67,7 @@ final class SnapshotStream {
 
     private long left;
     private long startedNanos;
+    private boolean confirmed;
 
     // Guarded by this.
     private boolean stepping;
@@ -91,12 +96,27 @@ final class SnapshotStream {
 
     /**
      * Call on the gRPC call's thread, before the first message.
+     *
+     * @param barrier completes when the state may be read, with whether it has all acknowledged writes
      */
-    void start() {
+    void start(CompletableFuture<Boolean> barrier) {
+        synchronized (this) {
+            stepping = true; // until the barrier is passed
+        }
         client.setOnReadyThreshold(READY_BYTES);
         client.setOnReadyHandler(this::resumeSending);
         client.setOnCancelHandler(this::cancelled);
-        resumeSending();
+        var unused = barrier.whenComplete((current, failure) -> {
+            if (failure != null) {
+                end(GrpcErrors.statusOf(failure).asRuntimeException());
+                return;
+            }
+            synchronized (this) {
+                confirmed = current;
+                stepping = false;
+            }
+            resumeSending();
+        });
     }
 
     private void resumeSending() {
@@ -243,7 +263,13 @@ final class SnapshotStream {
         if (!sendPart(ByteString.copyFrom(digest.digest()))) {
             return;
         }
-        client.onCompleted();
+        if (confirmed) {
+            client.onCompleted();
+        } else {
+            Metadata trailers = new Metadata();
+            trailers.put(SnapshotDownload.UNCONFIRMED, "true");
+            client.onError(Status.OK.asRuntimeException(trailers)); // an observer has no other way to send trailers
+        }
         LOG.info(
                 "successfully sent database snapshot to client bytes={} tookMillis={}",
                 bytes,

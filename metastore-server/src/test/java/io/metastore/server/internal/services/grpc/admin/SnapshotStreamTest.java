@@ -45,6 +45,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -298,7 +299,7 @@ class SnapshotStreamTest {
                                             call,
                                             digest,
                                             transportCopies)
-                                    .start();
+                                    .start(CompletableFuture.completedFuture(true));
                         }
                     })
                     .build()

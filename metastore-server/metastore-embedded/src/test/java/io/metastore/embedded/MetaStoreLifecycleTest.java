@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.embedded.client.Lock;
+import io.metastore.embedded.client.MemberStatus;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.server.data.StartException;
@@ -121,8 +123,11 @@ class MetaStoreLifecycleTest {
                         TestCluster.builder().memoryBudget(32 << 20).start()) {
             for (MetaStoreClient full : List.of(small.client(), cluster.client())) {
                 assertThatThrownBy(() -> write16MiB.accept(full))
+                        .isInstanceOf(RejectedException.class)
                         .hasFieldOrPropertyWithValue("reason", Reason.NO_SPACE);
                 assertThat(full.get("k0")).isPresent();
+                MemberStatus status = full.admin().status();
+                assertThat((double) status.sizeBytes() / status.quotaBytes()).isBetween(0.9, 1.1);
             }
             write16MiB.accept(large.client());
             cluster.wipe();

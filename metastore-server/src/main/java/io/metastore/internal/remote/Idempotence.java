@@ -2,7 +2,6 @@ package io.metastore.internal.remote;
 
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AuthenticateRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
@@ -10,12 +9,10 @@ import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.MemberListRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.TxnRequest;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -32,9 +29,6 @@ public final class Idempotence {
             StatusRequest.class,
             HashKVRequest.class);
 
-    /** The results of this many writes stay below the 16 KiB that a member can always send. */
-    private static final int MAX_SMALL_TXN_OPS = 256;
-
     private Idempotence() {}
 
     public static boolean holdsFor(Object request) {
@@ -48,26 +42,5 @@ public final class Idempotence {
         return request instanceof AlarmRequest alarm
                 ? alarm.getAction() == AlarmRequest.AlarmAction.GET
                 : ALWAYS.contains(request.getClass());
-    }
-
-    /**
-     * Whether {@code too many requests} proves that the request changed nothing. A member also sends that error when it has
-     * applied a write and has no memory for a large response.
-     */
-    public static boolean isSafeAfterOverload(Object request) {
-        if (request instanceof TxnRequest txn) {
-            return holdsFor(txn) || (hasSmallResults(txn.getSuccessList()) && hasSmallResults(txn.getFailureList()));
-        }
-        return !(request instanceof PutRequest put && put.getPrevKv())
-                && !(request instanceof DeleteRangeRequest delete && delete.getPrevKv());
-    }
-
-    private static boolean hasSmallResults(List<RequestOp> branch) {
-        return branch.size() <= MAX_SMALL_TXN_OPS
-                && branch.stream()
-                        .noneMatch(op -> op.hasRequestRange()
-                                || op.hasRequestTxn()
-                                || op.getRequestPut().getPrevKv()
-                                || op.getRequestDeleteRange().getPrevKv());
     }
 }

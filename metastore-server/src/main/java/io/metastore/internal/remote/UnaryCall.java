@@ -186,8 +186,7 @@ final class UnaryCall<Q, R> {
         // A member also limits logins after wrong passwords, and retries would prolong that.
         boolean isShed = failure.error() == EtcdError.TOO_MANY_REQUESTS
                 && failure.stage() == Stage.SENT
-                && !(request instanceof AuthenticateRequest)
-                && Idempotence.isSafeAfterOverload(request);
+                && !(request instanceof AuthenticateRequest);
         boolean isSafe = isStale || isShed || failure.isUnprocessed() || isRepeatable();
         boolean now =
                 (isStale || failure.error() == EtcdError.LEADER_CHANGED) && immediateRetries++ < MAX_IMMEDIATE_RETRIES;

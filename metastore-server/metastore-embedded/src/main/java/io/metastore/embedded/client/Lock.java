@@ -18,12 +18,15 @@ public interface Lock extends AutoCloseable {
     /** Returns the ID of the lease that the client keeps alive for this lock. */
     long leaseId();
 
-    /** Returns false once the lock is released or may have passed to another holder. Sends no request. */
+    /** Returns false once {@link #whenLost} has completed. Sends no request. */
     default boolean isHeld() {
         return !whenLost().isDone();
     }
 
-    /** Completes when the lock is released or may have passed to another holder. */
+    /**
+     * Completes when the lock is released or may have passed to another holder. No client that is cut off from the cluster can
+     * know whether it has.
+     */
     CompletableFuture<Void> whenLost();
 
     /** Releases the lock. In an outage it returns after the timeout, and the client retries until it is closed. */

@@ -17,7 +17,7 @@ public abstract sealed class MetaStoreException extends RuntimeException
         COMPACTED,
         /** The lease has expired or was revoked. */
         LEASE_NOT_FOUND,
-        /** The store is full. As in etcd, a write that crosses the quota can be applied and still get this error. */
+        /** The store is full. */
         NO_SPACE,
         /** The CORRUPT alarm is active. */
         CORRUPT,

@@ -18,9 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Classifies failures. Only errors that prove that a request was not applied count as rejections. */
 final class Errors {
-    /** The texts of grpc-go, grpc-java and nginx. They concern the request, because this client accepts responses of any size. */
+    /**
+     * The texts of grpc-go, grpc-java and nginx for an oversized request; this client accepts responses of any size. The last
+     * is MetaStore's for an oversized response, which it finds before it proposes a write.
+     */
     private static final Pattern TOO_LARGE = Pattern.compile(
-            "grpc: received message larger than max|gRPC message exceeds maximum size|HTTP status code 413");
+            "grpc: received message larger than max|gRPC message exceeds maximum size|HTTP status code 413"
+                    + "|grpc: trying to send message larger than max .*; read in pages");
 
     private Errors() {}
 
@@ -36,18 +40,12 @@ final class Errors {
                 && message.startsWith("trying to send message larger than max (" + sent.getSerializedSize() + " ")) {
             return new RejectedException(Reason.INVALID_REQUEST, message);
         }
-        boolean overloaded = failure.error() == EtcdError.TOO_MANY_REQUESTS
-                && !Idempotence.isSafeAfterOverload(request)
-                && !failure.isUnprocessed();
-        Reason rejection = overloaded ? null : rejection(failure);
+        Reason rejection = rejection(failure);
         if (rejection != null) {
             return new RejectedException(rejection, message);
         }
-        if (failure.error() == EtcdError.NO_SPACE) {
-            return new OutcomeUnknownException(Reason.NO_SPACE, message, null);
-        }
         return new OutcomeUnknownException(
-                overloaded || failure.isTransient() ? Reason.UNAVAILABLE : Reason.OTHER,
+                failure.isTransient() ? Reason.UNAVAILABLE : Reason.OTHER,
                 Idempotence.holdsFor(request)
                         ? message
                         : message + "; the write may have been applied and was not repeated",
@@ -90,6 +88,7 @@ final class Errors {
             case LEASE_NOT_FOUND -> Reason.LEASE_NOT_FOUND;
 
             case CORRUPT -> Reason.CORRUPT;
+            case NO_SPACE -> Reason.NO_SPACE;
             case TOO_MANY_REQUESTS, UNHEALTHY, LEARNER_NOT_READY, TOO_MANY_LEARNERS -> Reason.UNAVAILABLE;
             case LEASE_EXIST,
                     MEMBER_EXIST,

@@ -16,7 +16,6 @@ import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandCodec;
 import io.metastore.storage.state.CommandPrefetch;
 import io.metastore.storage.state.Outcome;
-import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,13 +38,11 @@ import org.jspecify.annotations.Nullable;
  * <p>All entries of a call become one engine write; when it is done, each event loop gets its responses as one task.
  */
 public final class Applier implements ReplicatedStateMachine {
-    private static final Outcome NO_SPACE = new Outcome.Rejected(EtcdError.NO_SPACE);
 
     /** The subdirectory of a snapshot that holds the engine's checkpoint. The engine must create it itself. */
     private static final String STATE = "state";
 
     private final StateMachine state;
-    private final Quota quota;
     private final OwnProposals own;
     private final SlowApplies slow;
     private final RequestMetrics metrics;
@@ -69,24 +66,17 @@ public final class Applier implements ReplicatedStateMachine {
     private @Nullable EntryListener entryListener;
 
     /**
-     * @param quota the local quota, checked for commands from this member's clients
      * @param slow logs slow applies
      * @param metrics records the latency of each command and of each batch write to the engine
      * @param maxAnswerBytes the heap limit for a batch's responses, which are held until the batch is written
      */
     public Applier(
-            StateMachine state,
-            Quota quota,
-            OwnProposals own,
-            SlowApplies slow,
-            RequestMetrics metrics,
-            long maxAnswerBytes) {
+            StateMachine state, OwnProposals own, SlowApplies slow, RequestMetrics metrics, long maxAnswerBytes) {
         this.maxAnswerBytes = maxAnswerBytes;
         this.own = own;
         this.slow = slow;
         this.metrics = metrics;
         this.state = state;
-        this.quota = quota;
     }
 
     /** The copy of the state inside a snapshot. */
@@ -247,22 +237,16 @@ public final class Applier implements ReplicatedStateMachine {
         return entry.proposal() == null ? own.take(CommandCodec.originOf(entry.data())) : null;
     }
 
-    /**
-     * A command that exceeds the quota is still applied, because the other members apply it, but its client receives
-     * NO_SPACE (etcd: apply/quota.go).
-     */
     private List<Outcome> applyOwn(CommandProposal proposal, CommittedEntry entry) {
         List<Command> commands = proposal.commands();
         List<Outcome> outcomes = new ArrayList<>(commands.size());
         for (Command command : commands) {
             state.limitResponses(Math.max(1, maxAnswerBytes - answerBytes));
-            boolean fits = quota.hasSpaceFor(command);
             Outcome outcome = state.apply(command, entry.index(), entry.term());
-            Outcome clientOutcome = fits || outcome instanceof Outcome.Rejected ? outcome : NO_SPACE;
             long start = clock;
-            applied(command, clientOutcome);
+            applied(command, outcome);
             proposal.executed(outcomes.size(), entry, clock - start);
-            outcomes.add(withinBounds(clientOutcome));
+            outcomes.add(withinBounds(outcome));
         }
         return outcomes;
     }

@@ -211,7 +211,6 @@ class OneHistoryTest extends VolumeScenario {
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             Applier empty = new Applier(
                     state,
-                    state.quota(0),
                     new OwnProposals(id, 0),
                     new SlowApplies(LocalCluster.BOUND),
                     new RequestMetrics(new Metrics()),

@@ -3,8 +3,6 @@ package io.metastore.server.internal.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.raft.CommittedEntry;
 import io.metastore.server.internal.base.metrics.Metrics;
@@ -16,7 +14,6 @@ import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandCodec;
 import io.metastore.storage.state.Outcome;
-import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.watch.ChangeListener;
 import io.netty.channel.DefaultEventLoop;
@@ -156,28 +153,6 @@ class ApplierTest {
         }
     }
 
-    /** The peers do not know this member's quota, and apply the entry. */
-    @Test
-    void entryOverTheQuotaIsAppliedButItsClientGetsAnError() throws Exception {
-        ByteString key = ByteString.copyFromUtf8("k");
-        Command put = new Command.Put(PutRequest.newBuilder().setKey(key).build());
-        Command delete = new Command.DeleteRange(
-                DeleteRangeRequest.newBuilder().setKey(key).build());
-        List<Outcome> outcomes = new ArrayList<>();
-        try (MemoryEngine engine = new MemoryEngine();
-                StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
-            Applier full = applierOf(state, state.quota(1), 1000);
-
-            full.apply(List.of(entry(1, put, Runnable::run, outcomes::add)));
-            assertThat(outcomes).containsExactly(new Outcome.Rejected(EtcdError.NO_SPACE));
-            assertThat(state.store().currentRevision()).isEqualTo(2);
-
-            full.apply(List.of(entry(2, delete, Runnable::run, outcomes::add)));
-            assertThat(outcomes.get(1)).isInstanceOf(Outcome.Applied.class);
-            assertThat(state.store().currentRevision()).isEqualTo(3);
-        }
-    }
-
     private static ChangeListener onPublish(Consumer<List<Change>> action) {
         return new ChangeListener() {
             @Override
@@ -194,13 +169,8 @@ class ApplierTest {
     }
 
     private Applier applierOf(StateMachine state, long maxAnswerBytes) {
-        return applierOf(state, state.quota(0), maxAnswerBytes);
-    }
-
-    private Applier applierOf(StateMachine state, Quota quota, long maxAnswerBytes) {
         return new Applier(
                 state,
-                quota,
                 new OwnProposals(SELF, 64L << 20),
                 new SlowApplies(Duration.ofSeconds(1)),
                 metrics,

@@ -45,7 +45,7 @@ class ProposerWithRaftTest {
         SlowApplies slow = new SlowApplies(Duration.ofSeconds(1));
         return RaftNode.start(
                 RaftConfig.of("two", SELF, List.of(SELF, OFFLINE_PEER), dir).withTransport(new InProcessNetwork()),
-                new Applier(state, state.quota(0), own, slow, metrics, Long.MAX_VALUE),
+                new Applier(state, own, slow, metrics, Long.MAX_VALUE),
                 (what, cause) -> {});
     }
 

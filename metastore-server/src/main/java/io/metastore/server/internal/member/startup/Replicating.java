@@ -79,7 +79,7 @@ final class Replicating {
         Quota quota = state.quota(config.quotaBytes())
                 .within(opened.engine(), context.memory().engineBytes());
         OwnProposals own = new OwnProposals(memberId, context.memory().proposalBytes());
-        Applier applier = createApplier(opened, memberId, quota, own);
+        Applier applier = createApplier(opened, memberId, own);
 
         RaftConfig raftConfig = prepareLog(identified, applier);
         // Created before Raft replays the log, because replayed membership changes are not flushed yet.
@@ -106,12 +106,12 @@ final class Replicating {
         return new Replicating(identified, replica);
     }
 
-    private static Applier createApplier(Opened opened, long memberId, Quota quota, OwnProposals own) {
+    private static Applier createApplier(Opened opened, long memberId, OwnProposals own) {
         StateMachine state = opened.state();
         Instrumentation instrumentation = opened.instrumentation();
         CatchUpGuard catchUpGuard = opened.context().catchUpGuard();
         Applier applier = new Applier(
-                state, quota, own, instrumentation.slowApplies(), instrumentation.requests(), opened.maxReadBytes());
+                state, own, instrumentation.slowApplies(), instrumentation.requests(), opened.maxReadBytes());
         applier.limitReplay(entryBytes -> catchUpGuard.canReplay(entryBytes, state, memberId));
         applier.onLeadership(new LeaderLog(state.members()));
         applier.onLeadership(MemberMetrics.leaderChanges(instrumentation.metrics()));

@@ -273,7 +273,9 @@ final class CallAdmission extends Http2FrameListenerDecorator {
             shared.account
                     .share(isStreaming(stream.id()) ? MemoryUse.EVENTS : MemoryUse.RESPONSES)
                     .refused();
-            abort(stream, overloaded(stream.id(), Refusal.STALLED_CLIENT));
+            Status overloaded = overloaded(stream.id(), Refusal.STALLED_CLIENT);
+            // A write that has a response has taken effect, so its client must not see a refusal.
+            abort(stream, isStreaming(stream.id()) ? overloaded : EtcdError.TIMEOUT.status());
         }
     }
 

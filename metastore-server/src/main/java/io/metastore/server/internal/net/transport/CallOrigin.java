@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * original client and its certificate in headers. They are ignored on network calls.
  */
 public final class CallOrigin {
+    /** The {@link #via} of the JSON gateway. */
+    public static final String GATEWAY = "gateway";
+
     private static final Metadata.Key<String> HEADER =
             Metadata.Key.of("metastore-origin", Metadata.ASCII_STRING_MARSHALLER);
 

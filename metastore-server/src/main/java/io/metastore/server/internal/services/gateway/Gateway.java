@@ -2,6 +2,7 @@ package io.metastore.server.internal.services.gateway;
 
 import io.grpc.Channel;
 import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.net.transport.CallOrigin;
 import io.netty.channel.ChannelHandler;
 import java.util.Set;
 
@@ -11,7 +12,7 @@ import java.util.Set;
  */
 public final class Gateway {
     /** Names the gateway in the audit log and in client statistics. */
-    static final String VIA = "gateway";
+    static final String VIA = CallOrigin.GATEWAY;
 
     private final Parts parts;
 

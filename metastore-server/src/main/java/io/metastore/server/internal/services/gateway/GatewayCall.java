@@ -9,6 +9,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.server.internal.base.memory.RequestSizeLimit;
 import io.metastore.server.internal.services.gateway.Routes.Route;
 import io.metastore.server.internal.services.grpc.wire.GrpcErrors;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.storage.internal.Refusal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -60,6 +61,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private boolean responseRequested;
     // The response of a unary method. It is set before the event loop learns that the call has closed.
     private volatile ResponseMemory.@Nullable Held heldResponse;
+    private volatile boolean applied;
     private volatile Status missingResponse = Status.INTERNAL.withDescription("no answer");
 
     GatewayCall(Gateway.Parts parts, Route route, CallHeaders headers, ResponseSink sink, Executor loop) {
@@ -261,6 +263,11 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     // ---- service responses
 
     @Override
+    public void onHeaders(Metadata responseHeaders) {
+        applied = responseHeaders.containsKey(ResponseBudget.APPLIED);
+    }
+
+    @Override
     public void onMessage(InputStream bytes) {
         if (route.serverStreams()) {
             try {
@@ -272,9 +279,9 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
             return;
         }
         try {
-            heldResponse = parts.memory().read(bytes, route.answer());
+            heldResponse = parts.memory().read(bytes, route.answer(), applied);
         } catch (IOException | RuntimeException refused) {
-            missingResponse = GrpcErrors.statusOf(refused);
+            missingResponse = applied ? EtcdError.TIMEOUT.status() : GrpcErrors.statusOf(refused);
         }
     }
 
@@ -344,7 +351,9 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         } catch (OutOfMemoryError outOfDirectMemory) {
             json.release();
             parts.memory().give(bytes);
-            fail(Refusal.RESPONSE_MEMORY.refuse().status());
+            // Only a large response says whether its call was a write.
+            boolean isRead = !applied && unary.message().getSerializedSize() >= ResponseBudget.LEAST_BYTES;
+            fail((isRead ? Refusal.RESPONSE_MEMORY.refuse() : EtcdError.TIMEOUT).status());
             return;
         }
         finish();

@@ -11,6 +11,7 @@ import io.grpc.Drainable;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryUse;
 import io.metastore.server.internal.services.grpc.wire.Request;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.storage.internal.Refusal;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import java.io.IOException;
@@ -25,8 +26,6 @@ import java.util.concurrent.atomic.AtomicLong;
 final class ResponseMemory {
     /** Smaller responses are not counted. */
     private static final int LARGE_BYTES = 1 << 20;
-    /** The overhead of a message, string or bytes field, as an object and as JSON. */
-    private static final int VALUE_BYTES = 48;
 
     private static final int WIRE_BYTES = 2;
 
@@ -37,7 +36,7 @@ final class ResponseMemory {
     private final AtomicLong taken = new AtomicLong();
 
     ResponseMemory(MemoryAccount account) {
-        this.maxBytes = account.capacity() / 2;
+        this.maxBytes = ResponseBudget.maxJsonBytes(account);
         this.share = account.share(MemoryUse.LARGE_RESPONSES);
     }
 
@@ -51,20 +50,27 @@ final class ResponseMemory {
     /**
      * Parses a response.
      *
+     * @param applied whether it belongs to a write that has taken effect. The service admitted that write against a ceiling
+     *     that all responses share, which is higher than this one.
      * @throws ResponseTooLargeException if the response alone exceeds the memory limit
      * @throws io.metastore.api.EtcdException TOO_MANY_REQUESTS, if other responses hold too much memory
      */
-    Held read(InputStream response, Message prototype) throws IOException {
+    Held read(InputStream response, Message prototype, boolean applied) throws IOException {
         int size = response.available();
         if (size < LARGE_BYTES) {
             return new Held(parse(response, prototype), 0);
         }
-        long bytes = take(0, 2L * size);
+        long ceiling = applied ? maxBytes + maxBytes / 2 : maxBytes;
+        long bytes = take(0, 2L * size, ceiling);
         try {
             ByteString.Output copy = ByteString.newOutput(size);
             ((Drainable) response).drainTo(copy);
             ByteString encoded = copy.toByteString();
-            bytes = take(bytes, (long) VALUE_BYTES * values(encoded.newCodedInput(), prototype.getDescriptorForType()));
+            bytes = take(
+                    bytes,
+                    (long) ResponseBudget.JSON_VALUE_BYTES
+                            * values(encoded.newCodedInput(), prototype.getDescriptorForType()),
+                    ceiling);
             return new Held(parse(encoded, prototype), bytes);
         } catch (IOException | RuntimeException | OutOfMemoryError failure) {
             give(bytes);
@@ -87,15 +93,15 @@ final class ResponseMemory {
     }
 
     /** Adds to a response's charge and returns the sum. */
-    private long take(long before, long more) {
+    private long take(long before, long more, long ceiling) {
         long bytes = before + more;
-        long limit = Math.min(maxBytes, Integer.MAX_VALUE); // the JSON must fit in one buffer
+        long limit = Math.min(ceiling, Integer.MAX_VALUE); // the JSON must fit in one buffer
         if (bytes > limit) {
             throw new ResponseTooLargeException(bytes, limit);
         }
         // Do not wait for memory: the gRPC call already did, and releases its own reservation when it closes.
         share.charge(more);
-        if (taken.addAndGet(more) > maxBytes) {
+        if (taken.addAndGet(more) > ceiling) {
             give(more);
             share.refused();
             throw Refusal.RESPONSE_MEMORY.refuse().exception();

@@ -261,6 +261,8 @@ public final class Services {
                 parts.access(),
                 state.alarms(),
                 parts.gate(),
+                parts.pools().keys(),
+                state.store(),
                 new ValueCopies(state, parts.limits()::maxDataBytes, config.maxRequestBytes()),
                 writes,
                 parts.replica().proposer());

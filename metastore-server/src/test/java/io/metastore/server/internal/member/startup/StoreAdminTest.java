@@ -54,7 +54,7 @@ class StoreAdminTest {
             var own = new OwnProposals(1, 64L << 20);
             var metrics = new RequestMetrics(new Metrics());
             var quota = state.quota(0);
-            var applier = new Applier(state, quota, own, new SlowApplies(BOUND), metrics, Long.MAX_VALUE);
+            var applier = new Applier(state, own, new SlowApplies(BOUND), metrics, Long.MAX_VALUE);
             var config = RaftConfig.of("wipe", 1, List.of(1L), dir).withTransport(new InProcessNetwork());
             try (RaftNode raft = RaftNode.start(config, applier, (what, cause) -> {});
                     Proposer proposer = new Proposer(

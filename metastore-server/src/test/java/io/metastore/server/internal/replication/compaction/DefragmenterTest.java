@@ -70,7 +70,7 @@ class DefragmenterTest {
         var metrics = new RequestMetrics(new Metrics());
         RaftNode raft = RaftNode.start(
                 RaftConfig.of("defrag", 1, List.of(1L), dir).withTransport(new InProcessNetwork()),
-                new Applier(state, state.quota(0), new OwnProposals(1, 64L << 20), slow, metrics, Long.MAX_VALUE),
+                new Applier(state, new OwnProposals(1, 64L << 20), slow, metrics, Long.MAX_VALUE),
                 (what, cause) -> {});
         Eventually.await(Duration.ofSeconds(30), () -> "an entry is applied", () -> raft.appliedIndex() > 1);
         return raft;

@@ -4,16 +4,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -42,11 +49,27 @@ class ResponseMemoryTest {
     private ManagedChannel member;
     private Gateway.Parts parts;
 
+    private final Metadata responseHeaders = new Metadata();
+
     @BeforeEach
     void start() throws IOException {
         String name = InProcessServerBuilder.generateName();
         service = InProcessServerBuilder.forName(name)
                 .directExecutor()
+                .intercept(new ServerInterceptor() {
+                    @Override
+                    public <Q, R> ServerCall.Listener<Q> interceptCall(
+                            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+                        return next.startCall(
+                                new SimpleForwardingServerCall<>(call) {
+                                    @Override
+                                    public void sendHeaders(Metadata none) {
+                                        super.sendHeaders(responseHeaders);
+                                    }
+                                },
+                                headers);
+                    }
+                })
                 .addService(new KVGrpc.KVImplBase() {
                     @Override
                     public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
@@ -168,6 +191,18 @@ class ResponseMemoryTest {
         end.run();
 
         assertThat(sendRequest().answer).startsWith("{\"kvs\":");
+    }
+
+    @Test
+    void lostResponseOfAnAppliedWriteIsNoRefusal() throws Exception {
+        store(1, 7 * MIB);
+        Client client = new Client();
+        responseHeaders.put(ResponseBudget.APPLIED, "true");
+
+        call(client);
+        loop.take().run();
+
+        assertThat(client.answer).contains(EtcdError.TIMEOUT.text());
     }
 
     @Test

@@ -159,7 +159,7 @@ public final class KvService {
     }
 
     private void respond(Outcome.Applied applied, Answer answer) {
-        answer.reply(EncodedResponse.at(applied.revision(), headers, applied.body()));
+        answer.replyApplied(EncodedResponse.at(applied.revision(), headers, applied.body()));
     }
 
     /**

@@ -34,6 +34,7 @@ import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
+import io.metastore.storage.state.ResponseForecast;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -94,6 +95,7 @@ public final class UnaryCalls {
         private volatile @Nullable CompletableFuture<Void> reservation;
         private RequestMemory.@Nullable Charge operations;
         private boolean holdsOperations;
+        private boolean applied;
 
         Answer(
                 ServerCall<?, EncodedResponse> call,
@@ -173,25 +175,59 @@ public final class UnaryCalls {
             }
         }
 
+        /** Responds to a write that has taken effect, and so must not be refused. */
+        void replyApplied(EncodedResponse reply) {
+            applied = true;
+            reply(reply);
+        }
+
+        /** Fails a write that has taken effect, but whose response did not fit in memory. */
+        void loseResponse() {
+            fail(shared.budget.loss(Integer.MAX_VALUE));
+        }
+
+        private boolean isForGateway() {
+            return origin().via().equals(CallOrigin.GATEWAY);
+        }
+
+        /** Like {@link #reserve}, for a write that is not proposed yet. Throws if its response can never be sent. */
+        @Nullable
+        CompletableFuture<Void> reserveForWrite(ResponseForecast forecast) {
+            if (isForGateway()) {
+                shared.budget.requireFitsAsJson(forecast.bytes(), forecast.keys());
+            }
+            // The apply thread builds the response on the heap, and then the transport or the gateway copies it.
+            return reserve(Math.min(2 * forecast.heapBytes(), Integer.MAX_VALUE));
+        }
+
         void reply(EncodedResponse reply) {
             answered();
             if (call.isCancelled()) {
                 return;
             }
             if (reply.size() > Integer.MAX_VALUE) {
-                fail(new ResponseTooLargeException(reply.size(), Integer.MAX_VALUE));
+                fail(
+                        applied
+                                ? shared.budget.loss(reply.size())
+                                : new ResponseTooLargeException(reply.size(), Integer.MAX_VALUE));
                 return;
             }
-            if (reply.size() >= ResponseBudget.LEAST_BYTES && !take(reply.size())) {
-                fail(shared.budget.refusal(reply.size()));
-                return;
+            Metadata responseHeaders = new Metadata();
+            if (reply.size() >= ResponseBudget.LEAST_BYTES) {
+                if (!take(reply.size())) {
+                    fail(applied ? shared.budget.loss(reply.size()) : shared.budget.refusal(reply.size()));
+                    return;
+                }
+                if (applied && isForGateway()) {
+                    responseHeaders.put(ResponseBudget.APPLIED, "true");
+                }
             }
             closed = true;
             if (record != null) {
                 record.revision(reply.revision()).end(Status.Code.OK);
             }
             counters.sent(reply.size());
-            call.sendHeaders(new Metadata());
+            call.sendHeaders(responseHeaders);
             boolean sent = GrpcErrors.send(call, reply);
             Status.Code result = sent ? Status.Code.OK : Status.Code.CANCELLED;
             counters.handled(result.value(), start);
@@ -203,7 +239,7 @@ public final class UnaryCalls {
         }
 
         /**
-         * Reserves memory for the response of a read. A call waits at most once.
+         * Reserves memory for the response. A call waits at most once.
          *
          * @return null if the caller may reply now; otherwise it drops the response and reads again on completion
          */

@@ -4,7 +4,9 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.server.internal.base.data.SpaceAlarm;
 import io.metastore.server.internal.base.memory.ValueCopies;
+import io.metastore.server.internal.base.scheduler.ReadLane;
 import io.metastore.server.internal.replication.ClientWrites;
+import io.metastore.server.internal.replication.LoopContext;
 import io.metastore.server.internal.replication.OutcomeListener;
 import io.metastore.server.internal.replication.Proposer;
 import io.metastore.server.internal.replication.ReadGate;
@@ -12,17 +14,21 @@ import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.kv.UnaryCalls.Answer;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.cluster.AlarmStore;
+import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandAccess;
 import io.metastore.storage.state.Outcome;
+import io.metastore.storage.state.ResponseForecast;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Admits a KV write to the Raft log, or fails its call. In etcd's order, a write passes the space quota, the validation of
- * its request and the permission check. It then waits for memory for its value copies, and for its connection's turn.
+ * its request and the permission check. It then waits for memory for its response and its value copies, and for its
+ * connection's turn. After that the write cannot be refused for the size of its response.
  */
 public final class WriteAdmission {
     /** Builds and sends the response to a write that was applied. */
@@ -34,6 +40,8 @@ public final class WriteAdmission {
     private final Access access;
     private final AlarmStore alarms;
     private final ReadGate gate;
+    private final ReadLane readers;
+    private final MvccStore store;
     private final ValueCopies copies;
     private final ClientWrites turns;
     private final Proposer proposer;
@@ -43,6 +51,8 @@ public final class WriteAdmission {
             Access access,
             AlarmStore alarms,
             ReadGate gate,
+            ReadLane readers,
+            MvccStore store,
             ValueCopies copies,
             ClientWrites turns,
             Proposer proposer) {
@@ -50,6 +60,8 @@ public final class WriteAdmission {
         this.access = access;
         this.alarms = alarms;
         this.gate = gate;
+        this.readers = readers;
+        this.store = store;
         this.copies = copies;
         this.turns = turns;
         this.proposer = proposer;
@@ -94,7 +106,7 @@ public final class WriteAdmission {
         if (auth.enabled()) {
             write.authorize(auth);
         } else {
-            write.reserveCopies(command);
+            write.reserveResponse(command);
         }
     }
 
@@ -139,7 +151,9 @@ public final class WriteAdmission {
         void authorize(AuthState auth) {
             identifiedBy = auth;
             Command.Asked asked = new Command.Asked(answer.caller(access, auth), command);
-            if (refusal(auth, asked) == null || proposer.isTooLarge(asked)) {
+            if (refusal(auth, asked) == null) {
+                reserveResponse(asked);
+            } else if (proposer.isTooLarge(asked)) {
                 reserveCopies(asked);
             } else {
                 // This member may not have applied the grant yet.
@@ -151,14 +165,37 @@ public final class WriteAdmission {
             AuthState auth = access.state();
             Command proposed = access.asked(answer.credentials(), command);
             EtcdError refusal = proposed instanceof Command.Asked asked ? refusal(auth, asked) : null;
-            if (refusal == null || alarms.anyActive()) {
+            if (refusal == null) {
+                reserveResponse(proposed);
+            } else if (alarms.anyActive()) {
                 reserveCopies(proposed); // alarm errors take precedence over permission errors
             } else {
                 answer.fail(refusal.exception());
             }
         }
 
-        void reserveCopies(Command proposed) {
+        void reserveResponse(Command proposed) {
+            if (!ResponseForecast.isNeeded(command) || proposer.isTooLarge(proposed)) {
+                reserveCopies(proposed);
+                return;
+            }
+            LoopContext loop = LoopContext.current();
+            Executor caller = loop == null ? Runnable::run : loop;
+            ResponseReservation reservation = new ResponseReservation(command, store, answer);
+            gate.linearizable(
+                    () -> readers.submit(answer.client(), reservation), reservation.ready()::completeExceptionally);
+            var unused = reservation
+                    .ready()
+                    .whenComplete((ready, failure) -> caller.execute(() -> {
+                        if (failure == null) {
+                            runOrFail(answer, () -> reserveCopies(proposed));
+                        } else {
+                            answer.fail(failure);
+                        }
+                    }));
+        }
+
+        private void reserveCopies(Command proposed) {
             copiedBytes = copies.charge(proposed);
             if (copiedBytes == 0) {
                 propose(proposed);
@@ -206,8 +243,8 @@ public final class WriteAdmission {
                 } else {
                     answer.fail(new EtcdException(rejected.error()));
                 }
-            } else if (outcome instanceof Outcome.Unanswered unanswered) {
-                answer.fail(unanswered.why());
+            } else if (outcome instanceof Outcome.Unanswered) {
+                answer.loseResponse();
             }
         }
 

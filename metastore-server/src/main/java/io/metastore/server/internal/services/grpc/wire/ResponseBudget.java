@@ -1,8 +1,11 @@
 package io.metastore.server.internal.services.grpc.wire;
 
+import io.grpc.Metadata;
+import io.metastore.api.EtcdError;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryUse;
 import io.metastore.storage.internal.Refusal;
+import io.metastore.storage.mvcc.ResponseTooLargeException;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -18,6 +21,14 @@ public final class ResponseBudget {
     /** TLS holds an encrypted copy, up to the connection's high water mark. */
     private static final long MAX_COPY_BYTES = 1 << 20;
 
+    /** The overhead of a message, string or bytes field in the gateway, as an object and as JSON. */
+    public static final int JSON_VALUE_BYTES = 48;
+
+    /** The header that tells the gateway that a large response belongs to a write that has taken effect. */
+    public static final Metadata.Key<String> APPLIED =
+            Metadata.Key.of("metastore-applied", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final long maxJsonBytes;
     private final MemoryAccount.Share large;
     private final MemoryAccount.Share others;
 
@@ -25,6 +36,21 @@ public final class ResponseBudget {
     public ResponseBudget(MemoryAccount account, MemoryUse use) {
         this.large = account.share(MemoryUse.LARGE_RESPONSES);
         this.others = account.share(use);
+        this.maxJsonBytes = maxJsonBytes(account);
+    }
+
+    /** The memory that the gateway's responses may hold, alone or together. */
+    public static long maxJsonBytes(MemoryAccount account) {
+        return account.capacity() / 2;
+    }
+
+    /** Throws {@link ResponseTooLargeException} if the gateway cannot convert a response with this size and number of keys. */
+    public void requireFitsAsJson(long bytes, long keys) {
+        long jsonBytes = 2 * bytes + 3 * keys * JSON_VALUE_BYTES; // an entry, its key and its value
+        long limit = Math.min(maxJsonBytes, Integer.MAX_VALUE);
+        if (jsonBytes > limit) {
+            throw new ResponseTooLargeException(jsonBytes, limit);
+        }
     }
 
     private MemoryAccount.Share shareFor(long bytes) {
@@ -57,6 +83,12 @@ public final class ResponseBudget {
 
     public long held() {
         return large.held() + others.held();
+    }
+
+    /** Counts the response of an applied write that got no memory, and returns the error for its call. */
+    public RuntimeException loss(long bytes) {
+        shareFor(bytes).refused();
+        return EtcdError.TIMEOUT.exception(); // clients retry a refusal, but take this for an unknown outcome
     }
 
     /** Counts a message that got no memory, and returns the error for its call. */

@@ -72,6 +72,7 @@ final class ClusterLoad implements AutoCloseable {
     private final Map<String, List<LoadClient>> clients = new LinkedHashMap<>();
 
     private final List<LoadClient> leasePuts = new ArrayList<>();
+    private final List<LoadClient> added = new ArrayList<>();
     /** Clients used only by the thread that injects faults. */
     private final List<LoadClient> probes = new ArrayList<>();
 
@@ -271,6 +272,23 @@ final class ClusterLoad implements AutoCloseable {
         return probe.call(id, put).outcome();
     }
 
+    /** Returns a new client for one thread, whose calls become part of the history. */
+    synchronized LoadClient newClient(int member, Duration deadline) {
+        int number = 1000 + added.size();
+        LoadClient client = new LoadClient(
+                number,
+                "c" + number,
+                member,
+                channels.get(member),
+                id -> {
+                    throw new IllegalStateException("an on-demand client generates no requests");
+                },
+                call -> {},
+                new LoadClient.Options(deadline, Duration.ZERO, true));
+        added.add(client);
+        return client;
+    }
+
     ClientLink linkTo(int member) {
         return links.get(member);
     }
@@ -288,7 +306,7 @@ final class ClusterLoad implements AutoCloseable {
     Map<String, List<Call>> calls() {
         Map<String, List<LoadClient>> all = new LinkedHashMap<>(clients);
         all.put("leases", leasePuts);
-        all.put("probes", probes);
+        all.put("probes", Stream.concat(probes.stream(), added.stream()).toList());
         all.put("compactions", transactions);
         Map<String, List<Call>> calls = new LinkedHashMap<>();
         all.forEach((workload, group) -> calls.put(

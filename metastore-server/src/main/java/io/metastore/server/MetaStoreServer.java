@@ -159,7 +159,7 @@ public final class MetaStoreServer implements AutoCloseable {
         }
         LOG.warn("server error error=\"the member has been permanently removed from the cluster\"");
         LOG.warn(
-                "this member cannot start on its data again; move the directory aside, and keep it until the remaining"
+                "this member cannot start on its data again; add it again and start it with --initial-cluster-state=existing, or move the directory aside, and keep it until the remaining"
                         + " members have passed etcdctl endpoint health --cluster dir={}",
                 config.dataDir());
         startThread("stop-removed", () -> {

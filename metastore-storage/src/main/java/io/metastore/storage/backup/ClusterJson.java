@@ -6,10 +6,10 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** Members as etcd stores them: in Go's JSON (etcd: membership/member.go, raftpb.ConfState). */
-final class ClusterJson {
+public final class ClusterJson {
     private ClusterJson() {}
 
-    static String member(Member member) {
+    public static String member(Member member) {
         StringBuilder json = new StringBuilder("{\"id\":")
                 .append(Long.toUnsignedString(member.id()))
                 .append(",\"peerURLs\":")

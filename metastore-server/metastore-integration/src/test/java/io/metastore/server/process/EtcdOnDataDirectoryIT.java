@@ -8,6 +8,7 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +26,9 @@ class EtcdOnDataDirectoryIT {
             assertThat(member.runBy(etcd).startRefused()).contains("member/snap");
 
             // Earlier versions wrote no guard file, so etcd starts on their directories.
-            Files.delete(member.dataDir().resolve("member/snap"));
+            for (String guard : List.of("snap", "wal/placeholder.wal", "wal-marked")) {
+                Files.delete(member.dataDir().resolve("member").resolve(guard));
+            }
             member.start().kill();
             assertThat(put(member.runBy(ours).start())).isEqualTo(3);
             member.kill();

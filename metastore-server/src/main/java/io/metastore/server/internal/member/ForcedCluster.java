@@ -63,6 +63,13 @@ public final class ForcedCluster {
         }
         PeerUrlFile.in(data.directory(), seat.identity()).update(List.of(), Set.of(), seat.former());
         StopMark.clear(data);
+        if (seat.place() instanceof Seat.Forced forced && !hasNewId) {
+            LOG.warn(
+                    "the force has replaced this member's peer URLs; if it will run at other URLs, run etcdctl member update"
+                            + " before you add a member member={} urls={}",
+                    Long.toHexString(self),
+                    forced.newUrls());
+        }
         LOG.warn(
                 "forced a new single-member cluster; unless this is a copy, keep the other members of the previous"
                         + " cluster stopped, and move their data aside member={}",

@@ -12,6 +12,7 @@ import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerNetwork;
+import io.metastore.server.internal.services.grpc.AddressReservation;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -62,15 +63,22 @@ public final class PollLoop {
     private final Executor blocking;
     private final String threadPrefix;
     private final BooleanSupplier closing;
+    private final AddressReservation clients;
 
     /** @param blocking looks up the names in certificates */
     public PollLoop(
-            ServerConfig config, PeerDialer dialer, Executor blocking, String threadPrefix, BooleanSupplier closing) {
+            ServerConfig config,
+            PeerDialer dialer,
+            Executor blocking,
+            String threadPrefix,
+            BooleanSupplier closing,
+            AddressReservation clients) {
         this.config = config;
         this.dialer = dialer;
         this.blocking = blocking;
         this.threadPrefix = threadPrefix;
         this.closing = closing;
+        this.clients = clients;
     }
 
     PeerDialer dialer() {
@@ -105,7 +113,7 @@ public final class PollLoop {
     }
 
     private BootstrapStep poll(BootstrapStep first, Rules rules, String waiting)
-            throws StartException, InterruptedException {
+            throws IOException, StartException, InterruptedException {
         BootstrapStep step = first;
         Set<String> failures = new ConcurrentSkipListSet<>();
         long start = now();
@@ -136,7 +144,11 @@ public final class PollLoop {
                     rules.metOldBuild(response.getClusterId());
                 }
             });
-            step = rules.polled(PeerResponses.read(responses), now());
+            Map<URI, MemberReport> reports = PeerResponses.read(responses);
+            step = rules.polled(reports, now());
+            if (step instanceof Poll) {
+                clients.awaitsQuorum(reports.values().stream().noneMatch(MemberReport::serving));
+            }
         }
         return step;
     }

@@ -2,6 +2,7 @@ package io.metastore.server.internal.base.data;
 
 import io.metastore.raft.DirectoryLock;
 import io.metastore.server.data.StartException;
+import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +48,7 @@ public final class DataDirectory implements AutoCloseable {
             }
             try {
                 if (initialized) {
-                    EtcdGuard.install(member); // earlier versions wrote none
+                    EtcdGuard.install(member, false); // earlier versions wrote none
                 }
             } catch (IOException failure) {
                 lock.close();
@@ -64,6 +65,22 @@ public final class DataDirectory implements AutoCloseable {
     public static boolean belongsToEtcd(Path directory) {
         Path member = directory.resolve("member");
         return !Files.exists(member.resolve(IDENTITY)) && EtcdGuard.hasEtcdData(member);
+    }
+
+    /** Whether the directory holds a member, although someone has deleted the files that would hold an etcd's data. */
+    public static boolean isReset(Path directory) {
+        Path member = directory.resolve("member");
+        return Files.exists(member.resolve(IDENTITY)) && EtcdGuard.isReset(member);
+    }
+
+    /** Refuses to serve keys that a script has tried to delete. */
+    public void requireNotReset() throws StartException {
+        if (isReset(directory())) {
+            throw new StartException(String.format(
+                    "%s was emptied, as to reset an etcd, but this member's data is still in %s. To start without that data, move"
+                            + " %2$s aside. To keep it, create the empty file %s",
+                    member.resolve("wal"), member, EtcdGuard.placeholderIn(member)));
+        }
     }
 
     /** The staging directory of a snapshot restore. No new member starts in a data directory that has one. */
@@ -126,7 +143,18 @@ public final class DataDirectory implements AutoCloseable {
      * @return the new name
      */
     public Path setAside() throws IOException {
-        Path aside = DataFiles.unusedSibling(member);
+        return moveTo(DataFiles.unusedSibling(member));
+    }
+
+    /** Like {@link #setAside}, for a removed member. It deletes the files of the one before, so that repeated replacements do not fill the disk. */
+    public Path setAsideAsRemoved() throws IOException {
+        Path aside = member.resolveSibling("member.removed");
+        new LogLocation(aside).deleteSetAsideLog();
+        FileTrees.delete(aside);
+        return moveTo(aside);
+    }
+
+    private Path moveTo(Path aside) throws IOException {
         Files.move(member, aside);
         Fsync.force(aside.resolve(".."));
         logLocation.setAside(aside);

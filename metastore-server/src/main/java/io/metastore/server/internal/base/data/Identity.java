@@ -102,7 +102,7 @@ public record Identity(long clusterId, long memberId) {
                 checksum());
         Path file = directory.identityFile();
         try {
-            EtcdGuard.install(directory.root());
+            EtcdGuard.install(directory.root(), !directory.isFounded());
             try (AtomicFile out = new AtomicFile(file)) {
                 out.writeAll(text.getBytes(UTF_8));
                 out.commit();

@@ -2,6 +2,7 @@ package io.metastore.server.internal.base.data;
 
 import io.metastore.raft.DirectoryLock;
 import io.metastore.server.data.StartException;
+import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -126,6 +127,15 @@ public final class LogLocation {
             Files.delete(link);
             Files.createSymbolicLink(link, renamed);
             Fsync.force(aside.resolve("raft"));
+        }
+    }
+
+    /** Deletes a linked log that {@link #setAside} has renamed. A log under any other name may be in use. */
+    void deleteSetAsideLog() throws IOException {
+        if (Files.isSymbolicLink(log)
+                && Files.isDirectory(log)
+                && log.toRealPath().toString().matches(".*\\.old-[0-9]+")) {
+            FileTrees.delete(log.toRealPath());
         }
     }
 

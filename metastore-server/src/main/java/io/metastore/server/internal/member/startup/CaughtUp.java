@@ -33,7 +33,10 @@ import org.slf4j.LoggerFactory;
  */
 final class CaughtUp {
     private static final Logger LOG = LoggerFactory.getLogger(CaughtUp.class);
-    private static final Duration WAIT_LOG_INTERVAL = Duration.ofSeconds(10);
+    /** Running peers dial every second, so a member that knows no leader after this time has no quorum. */
+    private static final Duration WAIT_CHECK_INTERVAL = Duration.ofSeconds(2);
+
+    private static final int CHECKS_PER_LOG_LINE = 5;
 
     private final Prepared prepared;
     private final StartContext context;
@@ -139,15 +142,15 @@ final class CaughtUp {
 
     /** Waits without a timeout, until the condition holds or the member is closed, removed, too small, or has lost data or another history. */
     private void await(CompletableFuture<Void> done, StartupCondition awaited)
-            throws ExecutionException, InterruptedException, StartException {
+            throws IOException, ExecutionException, InterruptedException, StartException {
         CompletableFuture<Void> removal = context.removal();
         CompletableFuture<Void> closing = context.closing();
         CompletableFuture<String> exit = context.exit();
         CatchUpGuard catchUpGuard = context.catchUpGuard();
         CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, exit, catchUpGuard.refusal());
-        while (true) {
+        for (long checks = 1; ; checks++) {
             try {
-                ready.get(WAIT_LOG_INTERVAL.toSeconds(), TimeUnit.SECONDS);
+                ready.get(WAIT_CHECK_INTERVAL.toSeconds(), TimeUnit.SECONDS);
                 if (removal.isDone()) {
                     throw new StartException("the member has been permanently removed from the cluster");
                 }
@@ -160,7 +163,15 @@ final class CaughtUp {
                 catchUpGuard.check();
                 return;
             } catch (TimeoutException notYet) {
-                if (replica.raft().isSoleVoter()) {
+                boolean alone = replica.raft().isSoleVoter();
+                if (!alone) {
+                    boolean leaderless = replica.raft().leadership().leaderMemberId() == 0;
+                    prepared.opened().locked().listeners().clients().awaitsQuorum(leaderless);
+                }
+                if (checks % CHECKS_PER_LOG_LINE != 0) {
+                    continue;
+                }
+                if (alone) {
                     LOG.info(
                             "replaying the raft log applied-index={}",
                             replica.applier().appliedIndex());

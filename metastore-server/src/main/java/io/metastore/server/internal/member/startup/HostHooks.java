@@ -18,4 +18,9 @@ public record HostHooks(
         CompletableFuture<Void> closing,
         InjectedFaults faults,
         @Nullable MeterRegistry meters,
-        @Nullable Object openTelemetry) {}
+        @Nullable Object openTelemetry) {
+
+    HostHooks withOnRemoved(Runnable other) {
+        return new HostHooks(fatal, other, closing, faults, meters, openTelemetry);
+    }
+}

@@ -94,6 +94,7 @@ final class Identified {
                 context.threads().pool("hash-check", 1, HASH_CHECK_QUEUE),
                 context.config().requestTimeout());
         if (data.marks().isNewlyImported() && !cluster.forced()) {
+            locked.listeners().clients().awaitsQuorum(true);
             ImportQuorum.await(
                     cluster.identity(), state.members().members(), locked.dialer(), context.closing()::isDone);
         }

@@ -64,6 +64,7 @@ final class Locked {
         importFromEtcd(config, threads);
         BootstrapDriver driver =
                 closer.register(BootstrapDriver.open(config, context.host().onRemoved()));
+        driver.data().requireNotReset();
         LogScan logScan = driver.resumes() ? scanLog(context, driver.data()) : null;
         ClientListeners listeners = ClientListeners.reserve(config, closer);
         if (driver.resumesAlone()) {
@@ -75,8 +76,13 @@ final class Locked {
         if (!driver.resumes()) {
             probes.start(config, listeners, threads.prefix());
         }
-        PollLoop polls =
-                new PollLoop(config, dialer, context.newNameLookupPool(), threads.prefix(), context.closing()::isDone);
+        PollLoop polls = new PollLoop(
+                config,
+                dialer,
+                context.newNameLookupPool(),
+                threads.prefix(),
+                context.closing()::isDone,
+                listeners.clients());
         BootstrapDriver.Decision decision = driver.decide(polls);
         return new Locked(context, driver, logScan, listeners, dialer, probes, polls, decision);
     }

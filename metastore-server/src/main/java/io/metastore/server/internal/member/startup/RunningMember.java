@@ -4,12 +4,15 @@ import io.grpc.Channel;
 import io.metastore.raft.RaftStartException;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
+import io.metastore.server.internal.base.data.DataDirectory;
+import io.metastore.server.internal.member.Readmission;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.services.grpc.GrpcServer;
 import io.metastore.storage.engine.EngineException;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /** A member that serves clients. {@link MemberStarter} starts it. */
@@ -31,6 +34,34 @@ public final class RunningMember implements AutoCloseable {
     /** Returns when the member serves clients. Fails if it is closed while it waits for its peers. */
     public static RunningMember start(ServerConfig config, HostHooks host) throws StartException {
         DependencyCheck.run(config.storageEngine());
+        if (!Readmission.isPossible(config)) {
+            return startOnce(config, host);
+        }
+        // The host stops a removed member, so it must not hear of a removal that a second start overcomes.
+        CompletableFuture<Void> removal = new CompletableFuture<>();
+        boolean replaced = false;
+        try {
+            return startOnce(config, host.withOnRemoved(() -> removal.complete(null)));
+        } catch (StartException failure) {
+            try {
+                replaced = (removal.isDone() || DataDirectory.isReset(config.dataDir()))
+                        && !host.closing().isDone()
+                        && Readmission.setAsideIfAddedAgain(config);
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+            }
+            if (!replaced) {
+                throw failure;
+            }
+            return startOnce(config, host);
+        } finally {
+            if (!replaced) {
+                var unused = removal.thenRun(host.onRemoved());
+            }
+        }
+    }
+
+    private static RunningMember startOnce(ServerConfig config, HostHooks host) throws StartException {
         Closer closer = new Closer();
         try {
             return new MemberStarter(config, host, closer).build();

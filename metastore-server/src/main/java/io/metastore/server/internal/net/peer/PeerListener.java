@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The peer port: accepts the connections of both peer protocols.
+ * The peer port: accepts the connections of both peer protocols, and those of the {@link MembersRoute}.
  *
  * <p>Rejects a stream before its first request if the {@link Handshake} fails. A stream whose pending requests exceed a byte limit is closed; the peer reconnects.
  */
@@ -94,12 +94,13 @@ final class PeerListener implements AutoCloseable {
     void listen(List<Listener> listeners, @Nullable ServerTls tls, PeerLoop loop, int maxMessageBytes)
             throws IOException {
         RejectedConnections rejected = new RejectedConnections("peer", TrustRemedy::forInbound);
+        MembersRoute members = new MembersRoute(cluster);
         ConnectionLimit limit = new ConnectionLimit(FileDescriptorQuota.PEERS.connections());
         try {
             for (Listener listener : listeners) {
                 ProtocolDetector.Offer offer =
-                        new ProtocolDetector.Offer(listener.plain(), listener.tls() ? tls : null, null, rejected);
-                PeerNegotiation negotiation = new PeerNegotiation(offer, (channel, verified, timeout) -> {
+                        new ProtocolDetector.Offer(listener.plain(), listener.tls() ? tls : null, members, rejected);
+                PeerNegotiation negotiation = new PeerNegotiation(offer, members, (channel, verified, timeout) -> {
                     framed.add(channel);
                     return new FramedInbound(channel, verified, this, loop, maxMessageBytes, timeout);
                 });

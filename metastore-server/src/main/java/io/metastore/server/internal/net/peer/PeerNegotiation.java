@@ -33,9 +33,11 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
     }
 
     private final ProtocolDetector.Offer offer;
+    private final MembersRoute members;
     private final Framed framed;
 
-    PeerNegotiation(ProtocolDetector.Offer offer, Framed framed) {
+    PeerNegotiation(ProtocolDetector.Offer offer, MembersRoute members, Framed framed) {
+        this.members = members;
         this.offer = offer;
         this.framed = framed;
     }
@@ -83,6 +85,7 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
                 context.fireChannelRead(input);
             } else if (input.isReadable()) {
                 timeout.cancel(false);
+                members.install(grpc);
                 context.pipeline().replace(this, null, grpc);
                 grpc.handleProtocolNegotiationCompleted(
                         Attributes.newBuilder().set(VERIFIED, verified).build(), null);

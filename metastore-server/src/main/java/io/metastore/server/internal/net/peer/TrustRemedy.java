@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  */
 final class TrustRemedy {
     private static final String FLAGS = " with --peer-trusted-ca-file, --peer-cert-file and --peer-key-file."
-            + " Every member needs them before the first peer URL becomes https";
+            + " Every member needs them as long as any peer URL is https, also while you turn TLS on or off";
 
     private static final Pattern UNTRUSTED_ALERT =
             Pattern.compile("(?i)alert.*(bad_certificate|certificate_unknown|unknown_ca)");

@@ -103,6 +103,35 @@ public final class AddressReservation implements AutoCloseable {
         }
     }
 
+    /**
+     * Accepts connections while a member waits for a quorum, because a TCP probe may have to pass before the next member is
+     * started. Beside a leader it refuses them, because its clients have another member to go to.
+     */
+    public void awaitsQuorum(boolean awaits) throws IOException {
+        if (awaits) {
+            listen();
+        } else {
+            refuse();
+        }
+    }
+
+    /** Undoes {@link #listen}, and resets the connections that wait. Idempotent. */
+    private void refuse() throws IOException {
+        for (Listener listener : listeners) {
+            ListeningPort port = listening.remove(listener);
+            if (port != null) {
+                port.close();
+                try {
+                    reservePort(listener.address());
+                } catch (BindException inUse) {
+                    // A process that the application is starting still holds the socket. The server binds the port
+                    // later.
+                    sockets.remove(sockets.size() - 1).close();
+                }
+            }
+        }
+    }
+
     /** Returns the socket for one of {@link #listeners}, which the caller must bind at once. */
     ListenSocket release(Listener listener) throws IOException {
         unbind();

@@ -26,7 +26,7 @@ class DataDirectoryTest {
     @ValueSource(strings = {"wal", "snap"})
     void theDataOfAnEtcdIsRefusedAndLeftAsItIs(String of) throws Exception {
         Path member = directory.resolve("member");
-        Files.createDirectories(member.resolve(of));
+        Files.createFile(Files.createDirectories(member.resolve(of)).resolve("file"));
 
         assertThatThrownBy(() -> DataDirectory.open(directory))
                 .isInstanceOf(StartException.class)
@@ -42,12 +42,53 @@ class DataDirectoryTest {
         Path guard = bootstrap().resolve("snap");
         assertThat(guard).isRegularFile();
         Files.delete(guard);
+        Files.delete(guard.resolveSibling("wal/placeholder.wal"));
         Files.delete(guard.resolveSibling("wal"));
+        Files.delete(guard.resolveSibling("wal-marked"));
 
         DataDirectory.open(directory).close();
 
-        assertThat(guard.resolveSibling("wal")).isEmptyDirectory();
+        assertThat(guard.resolveSibling("wal/placeholder.wal")).isEmptyFile();
+        assertThat(DataDirectory.isReset(directory)).isFalse();
         assertThat(guard).isRegularFile();
+    }
+
+    @Test
+    void emptyDirectoriesOfEtcdAreNoData() throws Exception {
+        Files.createDirectories(directory.resolve("member/snap"));
+        Files.createDirectories(directory.resolve("member/wal/lost+found"));
+
+        assertThat(DataDirectory.belongsToEtcd(directory)).isFalse();
+        assertThat(bootstrap().resolve("snap")).isRegularFile();
+    }
+
+    @Test
+    void emptiedWalDirectoryIsRefusedUntilThePlaceholderIsBack() throws Exception {
+        Path placeholder = bootstrap().resolve("wal/placeholder.wal");
+        Files.delete(placeholder);
+
+        for (int start = 0; start < 2; start++) {
+            try (DataDirectory data = DataDirectory.open(directory)) {
+                assertThatThrownBy(data::requireNotReset).hasMessageContaining("create the empty file " + placeholder);
+            }
+        }
+        Files.createFile(placeholder);
+        assertThat(DataDirectory.isReset(directory)).isFalse();
+    }
+
+    @Test
+    void onlyTheLatestRemovedMemberIsKept(@TempDir Path wal) throws Exception {
+        for (long id = 1; id <= 3; id++) {
+            try (DataDirectory data = DataDirectory.open(directory)) {
+                data.logLocation().keepIn(Optional.of(wal), id);
+                Files.createFile(data.log().resolve("segment-" + id));
+                var unused = data.setAsideAsRemoved();
+            }
+        }
+
+        assertThat(directory.toFile().list()).containsExactly("member.removed");
+        assertThat(directory.resolve("member.removed/raft/log/segment-3")).exists();
+        assertThat(wal.toFile().list()).containsExactly("3.old-1");
     }
 
     @Test
@@ -63,6 +104,7 @@ class DataDirectoryTest {
         assertThat(member)
                 .isDirectoryRecursivelyContaining("glob:**/etcd-*/member/snap/db")
                 .isDirectoryRecursivelyContaining("glob:**/etcd-*/member/wal/0.wal");
+        assertThat(DataDirectory.isReset(directory)).isFalse();
     }
 
     /** A restore that is killed after its final rename leaves an empty staging directory. */

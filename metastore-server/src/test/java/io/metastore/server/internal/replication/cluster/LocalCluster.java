@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +109,7 @@ public final class LocalCluster implements AutoCloseable {
     /** Fatal errors of members. Any entry left at the end fails the test. */
     public final Queue<String> failures = new ConcurrentLinkedQueue<>();
 
-    private final Map<String, LocalMember> running = new LinkedHashMap<>();
+    private final Map<String, LocalMember> running = Collections.synchronizedMap(new LinkedHashMap<>());
 
     public LocalCluster(Path directory, int size, Map<Flag, String> options) throws Exception {
         this(directory, size, options, UnaryOperator.identity());

@@ -1,11 +1,14 @@
 package io.metastore.server.internal.services.grpc;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.config.Listener;
 import io.metastore.server.process.FreePorts;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,6 +42,21 @@ class AddressReservationTest {
         } finally {
             done.set(true);
             processes.get();
+        }
+    }
+
+    @Test
+    void acceptsConnectionsOnlyWhileAwaitingAQuorum() throws Exception {
+        var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
+        var listener = new Listener(address, true, false, Listener.Traffic.GRPC);
+        try (AddressReservation reservation = AddressReservation.of(List.of(listener), false)) {
+            for (int round = 0; round < 2; round++) {
+                reservation.awaitsQuorum(true);
+                SocketChannel.open(address).close();
+
+                reservation.awaitsQuorum(false);
+                assertThatThrownBy(() -> SocketChannel.open(address).close()).isInstanceOf(ConnectException.class);
+            }
         }
     }
 }

@@ -227,6 +227,7 @@ class UpgradeIT {
                         "restore",
                         backup.toString(),
                         "--to-revision=" + history.lastRevision(),
+                        "--bump-revision=0",
                         "--data-dir=" + data));
         try (ProcessMember restored = new ProcessMember(starter, data).start()) {
             assertHolds(restored, history);

@@ -29,6 +29,7 @@ final class ApplyEvents implements ApplyLoop.Listener {
         parts.machine.leadershipChanged(now);
         if (now.hasLeader()) {
             parts.elections.leaderKnown();
+            parts.voteGuard.leaderKnown();
             parts.reads.leaderChanged();
             parts.ready.complete(null);
         }

@@ -11,6 +11,7 @@ import io.metastore.raft.ReadBarrier;
 import io.metastore.raft.ReplicatedStateMachine;
 import io.metastore.raft.internal.rpc.LeaderCheck;
 import io.metastore.raft.internal.rpc.PeerRequests;
+import io.metastore.raft.internal.rpc.VoteGuard;
 import io.metastore.raft.internal.runtime.ApplyLag;
 import io.metastore.raft.internal.runtime.FatalErrors;
 import io.metastore.raft.internal.runtime.NodeStatus;
@@ -64,6 +65,7 @@ public final class NodeComponents {
     // ---- elections and membership
     final LongSupplier currentTerm;
     final LeaderCheck leaderCheck;
+    final VoteGuard voteGuard;
     final ElectionTiming elections;
     final FastFailover failover;
     final Reconfiguration reconfiguration;
@@ -115,6 +117,7 @@ public final class NodeComponents {
                 new ElectionLog(Directories.elections(config.dir()), threads::soonOnSnapshotThread, node::lastEntry);
         leaderCheck = new LeaderCheck(appliedMark::last, electionLog, currentTerm, fatal);
 
+        voteGuard = new VoteGuard(node, config, segments, threads::soonOnSnapshotThread);
         elections = new ElectionTiming(node);
         reconfiguration = new Reconfiguration(node, nodeStatus, config.memberId());
         QuorumRounds rounds = new QuorumRounds(
@@ -159,6 +162,7 @@ public final class NodeComponents {
         peerRequests = new PeerRequests(
                 node,
                 leaderCheck,
+                voteGuard,
                 config.transport().hasOwnThreads(),
                 failover,
                 reads::forgetConfirmation,

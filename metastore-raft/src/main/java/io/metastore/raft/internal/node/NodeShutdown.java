@@ -33,6 +33,7 @@ public final class NodeShutdown {
         parts.threads.close();
         parts.appliedMark.flush();
         parts.electionLog.flush();
+        parts.voteGuard.flush();
         parts.files.close();
     }
 

@@ -109,6 +109,7 @@ public final class NodeStarter {
                         parts.snapshotRefresh,
                         parts.commitBroadcaster,
                         node::isAnyReplicatorBusy,
+                        parts.voteGuard,
                         parts.leaderCheck::encode));
         options.setAppendEntriesExecutors(threads.senders());
         return options;

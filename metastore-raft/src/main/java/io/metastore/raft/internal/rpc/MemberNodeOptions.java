@@ -29,6 +29,7 @@ public final class MemberNodeOptions extends NodeOptions {
             SnapshotRefresh refresh,
             CommitIndexBroadcaster commits,
             BooleanSupplier replicatorBusy,
+            VoteGuard votes,
             Function<Message, byte[]> encoder) {}
 
     private final Rpc rpc;

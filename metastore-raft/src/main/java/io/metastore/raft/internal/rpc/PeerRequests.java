@@ -37,6 +37,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
 
     private final PatchedNode node;
     private final LeaderCheck leaders;
+    private final VoteGuard votes;
     private final boolean inline;
     private final FastFailover failover;
     private final Runnable onDisconnect;
@@ -58,6 +59,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     public PeerRequests(
             PatchedNode node,
             LeaderCheck leaders,
+            VoteGuard votes,
             boolean inline,
             FastFailover failover,
             Runnable onDisconnect,
@@ -69,6 +71,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         this.lag = lag;
         this.node = node;
         this.leaders = leaders;
+        this.votes = votes;
         this.inline = inline;
         this.failover = failover;
         this.onDisconnect = onDisconnect;
@@ -121,6 +124,11 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
             reply.failed(new IllegalStateException("the follower has applied entries that the leader lacks"));
             return;
         }
+        Message refusal = votes.refusalOf(request);
+        if (refusal != null) {
+            respond(method, refusal, reply);
+            return;
+        }
         if (reply == PeerTransport.Reply.NONE && request instanceof AppendEntriesRequest notice) {
             node.handleCommitNotice(notice);
             return;
@@ -147,7 +155,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     }
 
     private void respond(PeerMethods.Method method, Message response, PeerTransport.Reply reply) {
-        byte[] body = method.bytesOf(response);
+        byte[] body = method.bytesOf(votes.responding(response));
         long wait = method.name().equals(PeerMethods.GET_FILE) ? snapshotLimiter.reserve(body.length) : 0;
         if (wait == 0) {
             reply.answered(body);

@@ -15,6 +15,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -122,8 +123,8 @@ public final class TransportRpcClient implements RpcClient {
             long timeoutMillis) {
         PeerMethods.Method method = PeerMethods.of(request);
         Message message = (Message) request;
-        byte[] body = rpc().encoder().apply(message);
         long member = PeerIds.memberId(endpoint);
+        byte[] body = rpc().encoder().apply(rpc().votes().outgoing(member, message));
         PeerProgress seen = rpc().progress();
         InvokeCallback trackedCallback = callback;
         if (request instanceof AppendEntriesRequest append) {
@@ -131,13 +132,18 @@ public final class TransportRpcClient implements RpcClient {
             // A follower caps the commit index at its last entry.
             seen.told(member, Math.min(last, append.getCommittedIndex()));
             if (append.getEntriesCount() > 0) {
-                trackedCallback = trackingProgress(seen, member, last, callback);
+                trackedCallback = trackingProgress(seen, member, append.getTerm(), last, callback);
             } else if (JraftInternals.isHeartbeat(append)) {
                 trackedCallback = ReadIndexHeartbeats.guard(callback);
                 timeoutMillis = heartbeatTimeoutMillis;
             }
-        } else if (request instanceof RequestVoteRequest vote && !vote.getPreVote()) {
-            timeoutMillis *= VOTE_TIMEOUTS;
+        } else if (request instanceof RequestVoteRequest vote) {
+            timeoutMillis *= vote.getPreVote() ? 1 : VOTE_TIMEOUTS;
+            trackedCallback = (response, failure) -> callback.complete(
+                    response instanceof RequestVoteResponse ballot
+                            ? rpc().votes().checked(member, vote, ballot)
+                            : response,
+                    failure);
         } else if (request instanceof InstallSnapshotRequest install) {
             var refreshed = rpc().refresh().refresh();
             seen.snapshotSending(member);
@@ -186,12 +192,14 @@ public final class TransportRpcClient implements RpcClient {
     }
 
     /** Follows up on an acknowledgement after jraft has processed it. */
-    private InvokeCallback trackingProgress(PeerProgress seen, long member, long last, InvokeCallback callback) {
+    private InvokeCallback trackingProgress(
+            PeerProgress seen, long member, long term, long last, InvokeCallback callback) {
         return (response, failure) -> {
             callback.complete(response, failure);
             if (response instanceof AppendEntriesResponse append && append.getSuccess()) {
                 rpc().commits().broadcast();
                 seen.taken(member, last);
+                rpc().votes().acknowledged(member, term, last);
             }
         };
     }

@@ -38,6 +38,10 @@ public final class Directories {
         return dir.resolve("elections");
     }
 
+    public static Path voterMarks(Path dir) {
+        return dir.resolve("voters");
+    }
+
     public static Path meta(Path dir) {
         return dir.resolve("meta");
     }

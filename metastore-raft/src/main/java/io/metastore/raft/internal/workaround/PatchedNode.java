@@ -107,6 +107,16 @@ public final class PatchedNode extends NodeImpl {
         return internals.log().getLastLogId(false);
     }
 
+    /** The index of {@link #lastEntry}. Does not take the node lock. */
+    public long lastIndex() {
+        return internals.log().getLastLogIndex();
+    }
+
+    /** Whether the node has started, and has neither failed nor stopped. Takes no lock. */
+    public boolean isRunning() {
+        return initialized && getNodeState().isActive();
+    }
+
     /** Reports each new {@link #appliedIndex} on the apply thread. */
     public void onApplied(LongConsumer listener) {
         internals.applier().addLastAppliedLogIndexListener(listener::accept);

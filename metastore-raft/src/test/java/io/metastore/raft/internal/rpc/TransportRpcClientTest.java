@@ -13,6 +13,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.metastore.raft.PeerTransport;
+import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftObserver;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
@@ -23,6 +24,7 @@ import io.metastore.raft.internal.workaround.JraftSignal;
 import io.metastore.raft.internal.workaround.PatchedNode;
 import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import java.net.ConnectException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +34,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Sends a leader's RPCs. The test responds to them on its own thread. */
 @Timeout(30)
@@ -47,6 +50,9 @@ class TransportRpcClientTest {
     private static final long FOLLOWER = 2;
     private static final byte[] YES = encodedResponse(true);
     private static final byte[] NO = encodedResponse(false);
+
+    @TempDir
+    Path dir;
 
     private final Queue<PeerTransport.Reply> calls = new ArrayDeque<>();
 
@@ -141,6 +147,7 @@ class TransportRpcClientTest {
     }
 
     private TransportRpcClient client(boolean ownThreads) {
+        PatchedNode node = new PatchedNode("local", PeerIds.of(LEADER));
         TransportRpcClient client = new TransportRpcClient();
         client.init(new MemberNodeOptions(new MemberNodeOptions.Rpc(
                 LEADER,
@@ -149,8 +156,9 @@ class TransportRpcClientTest {
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
                 new InstallSnapshotBackoff(timer, () -> {}),
                 new SnapshotRefresh(() -> false, null, System::nanoTime),
-                CommitIndexBroadcaster.of(new PatchedNode("local", PeerIds.of(LEADER))),
+                CommitIndexBroadcaster.of(node),
                 () -> false,
+                new VoteGuard(node, RaftConfig.of("local", LEADER, List.of(LEADER), dir), null, Runnable::run),
                 Message::toByteArray)));
         return client;
     }

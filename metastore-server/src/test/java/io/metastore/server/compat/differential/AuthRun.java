@@ -6,11 +6,14 @@ import io.metastore.api.rpc.AuthDisableRequest;
 import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthUserAddRequest;
+import io.metastore.api.rpc.AuthUserChangePasswordRequest;
+import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.AuthenticateResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,6 +36,10 @@ final class AuthRun {
     private final LockStep run;
     private final Map<String, Tokens> tokens = new HashMap<>();
     private final Map<String, String> passwords = new HashMap<>();
+
+    /** The users whose JWT is of an earlier password. Only etcd accepts it for some calls, so they log in again first. */
+    private final Set<String> withdrawn = new HashSet<>();
+
     private boolean enabled;
 
     AuthRun(LockStep run) {
@@ -46,6 +53,7 @@ final class AuthRun {
 
     /** Calls with the user's latest token, if any. Authenticates again if that token is no longer valid. */
     RpcResult call(String user, Rpc rpc) {
+        renewIfWithdrawn(user);
         Tokens known = tokens.get(user);
         run.remember("as '" + user + "':");
         Rpc marked = enabled && !user.equals("root") ? rpc.withMetadata(TENANT, user) : rpc;
@@ -54,6 +62,10 @@ final class AuthRun {
             enabled = true;
         } else if (result.isOk() && rpc.request() instanceof AuthDisableRequest) {
             enabled = false;
+        } else if (result.isOk() && rpc.request() instanceof AuthUserChangePasswordRequest change) {
+            withdraw(change.getName());
+        } else if (result.isOk() && rpc.request() instanceof AuthUserDeleteRequest deletion) {
+            withdraw(deletion.getName());
         }
         if (REFUSED_TOKENS.contains(result.text()) && passwords.containsKey(user)) {
             authenticate(user);
@@ -65,12 +77,26 @@ final class AuthRun {
         return call(user, Rpc.of(method, request));
     }
 
+    private void withdraw(String user) {
+        if (tokens.containsKey(user) && tokens.get(user).second().startsWith("eyJ")) { // a JWT's header
+            withdrawn.add(user);
+        }
+    }
+
+    private void renewIfWithdrawn(String user) {
+        if (withdrawn.remove(user)) {
+            tokens.remove(user);
+            authenticate(user);
+        }
+    }
+
     private static UnaryOperator<Rpc> with(String token) {
         return rpc -> rpc.withMetadata("token", token);
     }
 
     /** Creates a watch on both sides and compares the first responses. */
     void watch(String user, WatchCreateRequest request) {
+        renewIfWithdrawn(user);
         Tokens known = tokens.getOrDefault(user, new Tokens("", ""));
         run.remember("as '" + user + "': watch " + request);
         RpcResult first = FirstWatchResponse.of(run.first().channel(), request, known.first());

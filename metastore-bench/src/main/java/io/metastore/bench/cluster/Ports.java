@@ -17,7 +17,7 @@ public record Ports(int client, int peer) {
             new AtomicInteger(ThreadLocalRandom.current().nextInt(COUNT));
 
     public String peerUrl() {
-        return "http://127.0.0.1:" + peer;
+        return "http://localhost:" + peer;
     }
 
     public static Ports free() {

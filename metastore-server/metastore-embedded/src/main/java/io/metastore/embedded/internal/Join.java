@@ -12,13 +12,11 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
-import io.metastore.storage.cluster.ClusterIds;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,6 +40,9 @@ public final class Join {
     private final URI peerUrl;
     private final Path dataDir;
 
+    /** Whether the member replaces itself after it has lost its data, and lets its peers do so. */
+    private final boolean automatic;
+
     private Join(MetaStoreClient cluster, Map<Flag, String> given) {
         this.cluster = cluster;
         this.flags = new EnumMap<>(given);
@@ -49,7 +50,8 @@ public final class Join {
         this.peerUrl = URI.create(requireNonNull(given.get(Flag.INITIAL_ADVERTISE_PEER_URLS)));
         this.dataDir = Path.of(requireNonNull(given.get(Flag.DATA_DIR)));
         flags.put(Flag.INITIAL_CLUSTER, name + "=" + peerUrl);
-        flags.put(Flag.INITIAL_CLUSTER_STATE, "existing");
+        this.automatic = "auto".equals(given.get(Flag.INITIAL_CLUSTER_STATE));
+        flags.put(Flag.INITIAL_CLUSTER_STATE, automatic ? "auto" : "existing");
         flags.put(Flag.PROMOTE_WHEN_READY, "true");
     }
 
@@ -77,9 +79,10 @@ public final class Join {
         Entry self = enroll();
         for (ClusterMember member : cluster.admin().members()) {
             if (member.id() != self.id()) {
+                // With auto, the member recognizes its cluster by the names too.
+                String peer = automatic && !member.name().isEmpty() ? member.name() : Long.toHexString(member.id());
                 member.peerUrls()
-                        .forEach(url -> flags.merge(
-                                Flag.INITIAL_CLUSTER, "," + Long.toHexString(member.id()) + "=" + url, String::concat));
+                        .forEach(url -> flags.merge(Flag.INITIAL_CLUSTER, "," + peer + "=" + url, String::concat));
             }
         }
         return new LocalMember(flags, blockedPeers, member -> {}, () -> undo(self, isTemporary));
@@ -96,7 +99,7 @@ public final class Join {
      * data.
      */
     private void verifyCluster(Identity stored) throws StartException {
-        boolean beganAlone = ClusterIds.ofCluster(List.of(stored.memberId())) == stored.clusterId();
+        boolean beganAlone = stored.wasFoundedAloneBy(stored.memberId());
         try {
             if (cluster.withTimeout(VERIFY_TIMEOUT).admin().status().clusterId() != stored.clusterId()) {
                 throw new StartException(dataDir + " belongs to another cluster; join with an empty directory");
@@ -139,7 +142,9 @@ public final class Join {
         OptionalLong found = OptionalLong.empty();
         for (ClusterMember member : cluster.admin().members()) {
             boolean sameUrl = member.peerUrls().contains(peerUrl);
-            if (sameUrl && member.clientUrls().isEmpty()) {
+            if (sameUrl
+                    && (member.clientUrls().isEmpty()
+                            || (automatic && member.name().equals(name)))) {
                 found = OptionalLong.of(member.id());
             } else if (sameUrl || member.name().equals(name)) {
                 throw new StartException("member " + Long.toHexString(member.id()) + " already has the "

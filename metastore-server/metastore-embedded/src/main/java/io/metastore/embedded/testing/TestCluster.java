@@ -23,6 +23,7 @@ import io.metastore.server.internal.member.startup.StoreAdmin;
 import io.metastore.server.internal.net.transport.ReservedPort;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -421,7 +422,12 @@ public final class TestCluster implements AutoCloseable {
 
     synchronized LocalMember launch(TestMember member) {
         requireStartable(member);
-        return new LocalMember(flagsOf(member), unreachableFrom(member)).start(null);
+        Map<Flag, String> all = flagsOf(member);
+        if (members.size() == 1 && !all.containsKey(Flag.INITIAL_CLUSTER_STATE) && !Files.exists(member.dataDir())) {
+            // Its port is new, so it need not listen for former peers.
+            all.putIfAbsent(Flag.MEMBERSHIP_CHECKS, "false");
+        }
+        return new LocalMember(all, unreachableFrom(member)).start(null);
     }
 
     private Map<Flag, String> flagsOf(TestMember member) {

@@ -19,7 +19,6 @@ import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.server.internal.replication.cluster.InitialMembers;
-import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.net.URI;
@@ -176,7 +175,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      */
     private static List<Member> soleInitialMember(Identity identity, ServerConfig config) {
         long self = identity.memberId();
-        return ClusterIds.ofCluster(List.of(self)) == identity.clusterId()
+        return identity.wasFoundedAloneBy(self)
                 ? List.of(new Member(self, config.name(), texts(config.advertisePeerUrls()), List.of(), false))
                 : List.of();
     }
@@ -236,7 +235,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /**
-     * Checks that an initial member has not run before. After data loss it could vote twice in one term, and the quorum
+     * For {@code --membership-checks=false}, which founds without waiting for silent peers. Checks that an initial member has not run before. After data loss it could vote twice in one term, and the quorum
      * relies on entries that it no longer has. Also checks that it would not form a second cluster beside a listed peer.
      */
     private static void checkInitialPeers(Bootstrap found, List<URI> others, PeerDialer dialer)
@@ -257,9 +256,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             }
         }
         if (!foreign.isEmpty()) {
-            throw new StartException("cannot form a new cluster: the listed peers " + foreign
-                    + " belong to another cluster; join that cluster (add this member, and start it with"
-                    + " --initial-cluster-state=existing), or stop those peers");
+            throw new StartException(StopRules.belongToAnotherCluster(foreign));
         }
     }
 

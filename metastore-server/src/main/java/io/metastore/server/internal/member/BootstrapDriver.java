@@ -9,6 +9,7 @@ import io.metastore.server.config.value.UrlEquivalence;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Resume;
@@ -54,6 +55,9 @@ public final class BootstrapDriver implements AutoCloseable {
                 ownUrls(),
                 initialMembers(disk),
                 automatic,
+                !automatic
+                        && !config.joinExisting()
+                        && !config.peers().listeners().isEmpty(),
                 config.forceNewCluster(),
                 config.initialCluster().membershipChecks());
         this.knowsPeers = !disk.peers().isEmpty();
@@ -103,7 +107,10 @@ public final class BootstrapDriver implements AutoCloseable {
     /** An initial member is listed under its URLs in {@code --initial-cluster}, which may name its host differently. */
     private List<URI> ownUrls() {
         List<URI> listed = cluster.peerUrlsByName().getOrDefault(config.name(), List.of());
-        boolean compared = config.initialCluster().automatic() || config.forceNewCluster(); // it can block on DNS
+        // It can block on DNS.
+        boolean compared = config.initialCluster().automatic()
+                || config.forceNewCluster()
+                || !(config.joinExisting() || data.hasLog());
         return compared && UrlEquivalence.are(listed, config.advertisePeerUrls()) ? listed : config.advertisePeerUrls();
     }
 
@@ -124,8 +131,8 @@ public final class BootstrapDriver implements AutoCloseable {
     }
 
     /** Whether neither the flags nor the directory name a peer. The state, which takes longer to open, may still do so. */
-    public boolean resumesAlone() {
-        return resumes()
+    public boolean startsAlone() {
+        return (resumes() || (first instanceof BootstrapStep.Poll && !flags.automatic()))
                 && !knowsPeers
                 && !config.joinExisting()
                 && flags.initial().size() == 1;
@@ -142,6 +149,13 @@ public final class BootstrapDriver implements AutoCloseable {
             requireUsableFlags();
         }
         BootstrapStep step = loop.run(first, machine, "waiting to found or join a cluster");
+        if (step instanceof Exit exit) {
+            exit.mark().store(data, exit.reason());
+            throw new StartException(exit.reason());
+        }
+        if (!data.isFounded()) {
+            Files.deleteIfExists(StopMark.LOST.fileIn(data)); // without an identity, it only forbids founding
+        }
         if (step instanceof Start start) {
             return new Decision(prepare(start.bootstrap()), false);
         }
@@ -154,9 +168,14 @@ public final class BootstrapDriver implements AutoCloseable {
         return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), forced);
     }
 
-    /** Continues with the check that this server is the member that its directory names. */
-    public PlacementDriver placement(Decision decision, StateMachine state, Runnable onRemoved) throws StartException {
-        return new PlacementDriver(config, flags, data, state, decision, onRemoved);
+    /**
+     * Continues with the check that this server is the member that its directory names.
+     *
+     * @param restored whether this is the first start after a restore
+     */
+    public PlacementDriver placement(Decision decision, StateMachine state, boolean restored, Runnable onRemoved)
+            throws StartException {
+        return new PlacementDriver(config, flags, data, state, decision, restored, onRemoved);
     }
 
     private void warnOfIgnoredFlag() {
@@ -174,7 +193,9 @@ public final class BootstrapDriver implements AutoCloseable {
         } catch (ConfigException wrong) {
             throw new StartException(String.valueOf(wrong.getMessage()), wrong);
         }
-        Bootstrap.requireServerCertificate(config.peers());
+        if (flags.automatic()) {
+            Bootstrap.requireServerCertificate(config.peers());
+        }
     }
 
     private Bootstrap prepare(Bootstrap bootstrap) throws IOException, StartException {
@@ -215,7 +236,12 @@ public final class BootstrapDriver implements AutoCloseable {
                 && !restored
                 && !data.marks().isNewlyImported();
         RunningDriver.Start start = new RunningDriver.Start(empty, alone, joining, restored, forced);
-        return new RunningDriver(flags, data, state, seat, start, history, PollLoop.timeout(config));
+        List<Member> known = ClusterPeers.union(
+                seat.members(),
+                PeerUrlFile.in(config.dataDir(), seat.identity()).soleFounder());
+        RelatedClusters related =
+                new RelatedClusters(flags, seat.former(), RelatedClusters.founderToCall(flags, seat, known));
+        return new RunningDriver(flags, data, state, seat, related, start, history, PollLoop.timeout(config));
     }
 
     /** Most releases raise a restored directory's level at its first start, but level 3's restore raises it at once. */

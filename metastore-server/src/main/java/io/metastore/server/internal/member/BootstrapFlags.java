@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  * @param initial {@code --initial-cluster}, with the IDs that derive from the token
  * @param clusterId the ID of the cluster that those members would found
  * @param automatic whether {@code --initial-cluster-state} is {@code auto}
+ * @param mayFound whether that flag is {@code new}, and the server has a peer port
  * @param forces whether {@code --force-new-cluster} is set
  * @param checks {@code --membership-checks}
  */
@@ -31,11 +32,18 @@ record BootstrapFlags(
         long clusterId,
         String token,
         boolean automatic,
+        boolean mayFound,
         boolean forces,
         boolean checks) {
 
     static BootstrapFlags of(
-            String name, List<URI> urls, InitialCluster cluster, boolean automatic, boolean forces, boolean checks) {
+            String name,
+            List<URI> urls,
+            InitialCluster cluster,
+            boolean automatic,
+            boolean mayFound,
+            boolean forces,
+            boolean checks) {
         List<Member> initial = Bootstrap.forNewCluster(cluster, urls).founders();
         long id = initial.stream()
                 .filter(member -> member.name().equals(name))
@@ -43,7 +51,8 @@ record BootstrapFlags(
                 .findFirst()
                 .orElse(0);
         Member self = new Member(id, name, Bootstrap.texts(urls), List.of(), false);
-        return new BootstrapFlags(self, initial, clusterIdOf(initial), cluster.token(), automatic, forces, checks);
+        return new BootstrapFlags(
+                self, initial, clusterIdOf(initial), cluster.token(), automatic, mayFound, forces, checks);
     }
 
     /** The end of a message about a check, which names the flag that turns it off. {@code auto} refuses that flag. */
@@ -53,6 +62,15 @@ record BootstrapFlags(
 
     boolean isInitialMember() {
         return self.id() != 0;
+    }
+
+    /**
+     * Whether a server without data consults its peers before it founds a cluster. A sole member at {@code localhost} is
+     * exempt, because no other machine can have been its peer.
+     */
+    boolean waitsToFound() {
+        boolean local = initial.size() == 1 && hostsOf(self).allMatch("localhost"::equals);
+        return automatic || (mayFound && checks && isInitialMember() && !local);
     }
 
     List<Member> otherInitialMembers() {
@@ -79,6 +97,12 @@ record BootstrapFlags(
      */
     boolean describes(URI url, MemberReport response) {
         if (response.clusterId() == clusterId() || isSharedBy(response)) {
+            return true;
+        }
+        // The founder's ID derives from its first URL, which it may have changed since.
+        if (otherInitialMembers().isEmpty()
+                && acceptsTokenOf(response)
+                && response.founder().stream().anyMatch(founder -> overlap(founder, self))) {
             return true;
         }
         List<Member> listed = response.members();

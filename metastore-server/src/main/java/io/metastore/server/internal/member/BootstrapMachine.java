@@ -33,12 +33,14 @@ import org.jspecify.annotations.Nullable;
  * OPENING  RUNNING  forces: it has data that is not marked as lost, and --force-new-cluster for the first time
  *                   or with --membership-checks=false
  *          WAITING  with auto: it has no data, has lost it, or has never voted and its flags give another identity
+ *                   with new: it is an initial member, and has no identity
  *          EXITED   it has a stop mark
  *          RUNNING  otherwise
  * WAITING  RUNNING  founds: it has listened for callers, no member of its cluster has data, and each other initial
  *                   member has confirmed that for the same token and member list
  *          RUNNING  joins without a leader: its cluster lists its unused identity
- *          JOINING  exactly one leader of its cluster responds
+ *          JOINING  with auto: exactly one leader of its cluster responds
+ *          EXITED   with new: its cluster runs, and has no unused identity for it; or a listed peer has another cluster
  * JOINING  RUNNING  that leader returns an ID
  *          WAITING  otherwise
  * </pre>
@@ -49,6 +51,9 @@ class BootstrapMachine implements PollLoop.Rules {
 
     /** Exceeds a member's longest connect timeout, for which it can be dialing a former address. */
     static final long REDIAL = 15_000;
+
+    private static final String QUORUM_LOSS =
+            ". If a majority has lost its data, restore a backup, or start one member with --force-new-cluster";
 
     enum State {
         OPENING,
@@ -110,6 +115,9 @@ class BootstrapMachine implements PollLoop.Rules {
                 && (empty || (!disk.used && mark == StopMark.NONE && !founding().equals(stored)))) {
             return keepWaiting(List.of(), "");
         }
+        if (flags.waitsToFound() && stored == null && empty) {
+            return keepWaiting(List.of(), "");
+        }
         return switch (mark) {
             case NONE -> run(new Resume(false));
             case LOST -> exit(new Exit(mark, StopRules.dataIsGone(stored == null ? 0 : stored.memberId())));
@@ -121,7 +129,7 @@ class BootstrapMachine implements PollLoop.Rules {
     /** All initial members should see each other's confirmation before the first election. */
     @Override
     public Duration pause(Duration electionTimeout) {
-        return electionTimeout.dividedBy(4);
+        return Duration.ofMillis(Math.min(electionTimeout.toMillis(), 1_000) / 4);
     }
 
     @Override
@@ -175,7 +183,13 @@ class BootstrapMachine implements PollLoop.Rules {
         Optional<String> notListened = whyNotListened(responses, now);
         foundNoData = notListened.isEmpty() && withData.isEmpty();
         if (!withData.isEmpty()) {
-            return approach(own, withData);
+            return flags.automatic() ? approach(own, withData) : meet(own, withData);
+        }
+        List<URI> foreign = urlsOf(flags.otherInitialMembers()).stream()
+                .filter(strangers::contains)
+                .toList();
+        if (!flags.automatic() && !foreign.isEmpty()) {
+            return exit(new Exit(StopMark.NONE, StopRules.belongToAnotherCluster(foreign)));
         }
         List<URI> unconfirmed = urlsOf(flags.otherInitialMembers().stream()
                 .filter(member -> urlsOf(List.of(member)).stream()
@@ -198,11 +212,12 @@ class BootstrapMachine implements PollLoop.Rules {
             return keepWaiting(
                     List.of(),
                     "the initial members " + unconfirmed + " have not confirmed that they have no data"
-                            + (disagree ? " for the same --initial-cluster and --initial-cluster-token" : ""));
+                            + (disagree ? " for the same --initial-cluster and --initial-cluster-token" : "")
+                            + (flags.automatic()
+                                    ? ""
+                                    : ". Start them, or set --membership-checks=false to found the cluster without them"));
         }
-        return notListened.isPresent()
-                ? keepWaiting(List.of(), notListened.get())
-                : run(new Start(new Bootstrap(founding(), flags.initial(), flags.initial())));
+        return notListened.isPresent() ? keepWaiting(List.of(), notListened.get()) : found();
     }
 
     /** A member that has not replayed its member list yet may belong to any cluster. */
@@ -230,13 +245,15 @@ class BootstrapMachine implements PollLoop.Rules {
                     "its peer URL " + flags.self().peerUrls() + " does not lead to this server, so other"
                             + " members could not call it. For a cluster of one, --initial-cluster-state=new needs no peer URL");
         }
-        return now - listeningSince >= (checksOwnName() ? REDIAL : LISTEN)
+        // Several members with new listen later: they wait an election timeout before their first election.
+        long listen = flags.automatic() || flags.otherInitialMembers().isEmpty() ? LISTEN : 0;
+        return now - listeningSince >= (checksOwnName() ? REDIAL : listen)
                 ? Optional.empty()
                 : Optional.of("listening for members that have data");
     }
 
     private boolean checksOwnName() {
-        return flags.otherInitialMembers().isEmpty() && BootstrapFlags.isKnownByName(flags.self());
+        return flags.automatic() && flags.otherInitialMembers().isEmpty() && BootstrapFlags.isKnownByName(flags.self());
     }
 
     /**
@@ -244,9 +261,44 @@ class BootstrapMachine implements PollLoop.Rules {
      * which does not derive from the token.
      */
     private boolean knowsOfCluster() {
-        return disk.identity != null
-                && (disk.mark == StopMark.LOST
-                        || disk.identity.memberId() != flags.self().id());
+        return disk.mark == StopMark.LOST
+                || (disk.identity != null
+                        && disk.identity.memberId() != flags.self().id());
+    }
+
+    /** With {@code new}, a server replaces no member. It can only be an initial member that has not started yet. */
+    private BootstrapStep meet(Map<URI, MemberReport> own, Set<URI> withData) {
+        if (own.values().stream().allMatch(peer -> peer.members().isEmpty())) {
+            return keepWaiting(
+                    List.of(),
+                    "the members " + withData
+                            + " have data, and have not shown their member list. Start the other members"
+                            + QUORUM_LOSS);
+        }
+        List<MemberReport> cluster = own.values().stream()
+                .filter(peer -> peer.clusterId() == flags.clusterId())
+                .toList();
+        List<Member> entries = cluster.stream()
+                .flatMap(peer -> peer.find(flags.self().id()).stream())
+                .toList();
+        boolean alone = flags.otherInitialMembers().isEmpty();
+        if (!alone && !entries.isEmpty() && entries.stream().noneMatch(Bootstrap::hasRun)) {
+            return found();
+        }
+        // A sole member would found a cluster at a later start, if its peers were silent just then.
+        StopMark mark = alone ? StopMark.LOST : StopMark.NONE;
+        if (!entries.isEmpty()) {
+            boolean serves = cluster.stream().anyMatch(MemberReport::serving);
+            return exit(new Exit(mark, StopRules.dataIsGone(flags.self().id()) + (serves ? "" : QUORUM_LOSS)));
+        }
+        return exit(new Exit(
+                mark,
+                cluster.isEmpty() && !alone
+                        ? StopRules.belongToAnotherCluster(own.keySet())
+                        : "cannot form a new cluster: a member at this peer URL has belonged to the cluster at "
+                                + own.keySet()
+                                + ". Remove that member if it is still listed, add this one, and start it with --initial-cluster-state=existing. For a separate cluster,"
+                                + " use an empty directory and another --initial-cluster-token"));
     }
 
     private BootstrapStep approach(Map<URI, MemberReport> own, Set<URI> withData) {
@@ -263,8 +315,7 @@ class BootstrapMachine implements PollLoop.Rules {
             return keepWaiting(
                     known,
                     "the members " + withData + " have data, but no leader that accepts new members. Start the other"
-                            + " members. If a majority has lost its data, restore a backup, or start one member with"
-                            + " --force-new-cluster");
+                            + " members" + QUORUM_LOSS);
         }
         MemberReport leader = leaders.get(0).getValue();
         if (!leaders.stream().allMatch(other -> isSameServer(leader, other.getValue()))) {
@@ -339,6 +390,10 @@ class BootstrapMachine implements PollLoop.Rules {
     private BootstrapStep run(BootstrapStep step) {
         state = State.RUNNING;
         return step;
+    }
+
+    private BootstrapStep found() {
+        return run(new Start(new Bootstrap(founding(), flags.initial(), flags.initial())));
     }
 
     private Exit exit(Exit step) {

@@ -5,6 +5,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerDialer;
@@ -88,7 +89,8 @@ public final class ClusterPeers {
         BooleanSupplier listIsOwn = () -> caughtUp.isDone()
                 || !(joining
                         || history.precedesForce()
-                        || seat.former().stream().anyMatch(member -> !members.wasRemoved(member.id())));
+                        || (!history.isRestored()
+                                && seat.former().stream().anyMatch(member -> !members.wasRemoved(member.id()))));
 
         // The list can lag behind the log until the member has caught up. The flags may name members that are long
         // gone.

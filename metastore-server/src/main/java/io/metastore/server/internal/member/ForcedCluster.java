@@ -7,6 +7,7 @@ import io.metastore.raft.SoleVoter;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.state.Command;

@@ -76,6 +76,12 @@ public final class HistoryDriver {
         return now != null && now.history().getForcedFrom() != 0;
     }
 
+    /** Whether this history began with a restore. */
+    boolean isRestored() {
+        HistoryClaim now = claim();
+        return now != null && now.history().getRestoredRevision() != 0;
+    }
+
     /** Whether the state has not reached the force that began this history, so that it lists the members of the old cluster. */
     boolean precedesForce() {
         return precedesForce(state, claim());

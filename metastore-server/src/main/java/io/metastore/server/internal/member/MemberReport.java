@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param responder its ID, its name and the peer URLs at which it runs
  * @param members its member list; empty until it has applied one
  * @param initial its {@code --initial-cluster}, with the IDs that derive from its token; empty if unknown
- * @param former the members that it has dropped by a force
+ * @param former the members that it has dropped by a force or a restore
+ * @param founder see {@link RelatedClusters#founderToCall}
  * @param history null until it is committed, and below feature level 4
  * @param appliedIndex the last log entry that its member list includes
  * @param automatic whether it runs with {@code --initial-cluster-state=auto}
@@ -32,6 +33,7 @@ record MemberReport(
         List<Member> members,
         List<Member> initial,
         List<Member> former,
+        List<Member> founder,
         @Nullable HistoryClaim history,
         long appliedIndex,
         boolean automatic,
@@ -58,6 +60,7 @@ record MemberReport(
                 .members(members)
                 .initial(initial)
                 .former(former)
+                .founder(founder)
                 .history(history)
                 .appliedIndex(appliedIndex)
                 .automatic(automatic)
@@ -139,6 +142,7 @@ record MemberReport(
         private List<Member> members = List.of();
         private List<Member> initial = List.of();
         private List<Member> former = List.of();
+        private List<Member> founder = List.of();
         private @Nullable HistoryClaim history;
         private long appliedIndex;
         private boolean automatic;
@@ -170,6 +174,11 @@ record MemberReport(
 
         Builder former(List<Member> value) {
             former = value;
+            return this;
+        }
+
+        Builder founder(List<Member> value) {
+            founder = value;
             return this;
         }
 
@@ -220,6 +229,7 @@ record MemberReport(
                     members,
                     initial,
                     former,
+                    founder,
                     history,
                     appliedIndex,
                     automatic,

@@ -22,6 +22,7 @@ final class PeerResponses {
                 .members(members(response.getMembersList()))
                 .initial(members(response.getInitialMembersList()))
                 .former(members(response.getFormerMembersList()))
+                .founder(members(response.getSoleFounderList()))
                 .history(historyOf(response))
                 .appliedIndex(response.getAppliedIndex())
                 .automatic(response.getAutomatic())
@@ -62,6 +63,7 @@ final class PeerResponses {
         report.members().forEach(member -> response.addMembers(member.toProto()));
         report.initial().forEach(member -> response.addInitialMembers(member.toProto()));
         report.former().forEach(member -> response.addFormerMembers(member.toProto()));
+        report.founder().forEach(member -> response.addSoleFounder(member.toProto()));
         return response.setAppliedIndex(report.appliedIndex()).build();
     }
 

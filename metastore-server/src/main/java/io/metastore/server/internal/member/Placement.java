@@ -2,6 +2,7 @@ package io.metastore.server.internal.member;
 
 import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
 
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;

@@ -10,6 +10,7 @@ import io.metastore.server.config.value.HostPort;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
@@ -50,12 +51,16 @@ public final class PlacementDriver {
     private final Placement placement;
     private final BootstrapStep first;
 
+    /** Null unless this is the first start after a restore in the place of an old member. */
+    private final @Nullable MemberReport restored;
+
     PlacementDriver(
             ServerConfig config,
             BootstrapFlags flags,
             DataDirectory data,
             StateMachine state,
             BootstrapDriver.Decision decision,
+            boolean restored,
             Runnable onRemoved)
             throws StartException {
         this.onRemoved = onRemoved;
@@ -90,6 +95,7 @@ public final class PlacementDriver {
         // A first start has just checked its URLs against --initial-cluster or the running cluster.
         // Without a peer port, waiting is useless. The start then fails later, unless this is the only voter.
         boolean checks = resumes && (forced || !config.peers().listeners().isEmpty());
+        this.restored = restored && checks && !forced && !described.former().isEmpty() ? described : null;
         List<URI> listed = described.urlsOf(self);
         this.first = checks ? placement.open(PollLoop.now()) : new Run(listed, listed);
     }
@@ -153,7 +159,7 @@ public final class PlacementDriver {
 
     /** Whether {@link #await} needs responses from peers. */
     public boolean polls() {
-        return first instanceof Poll;
+        return first instanceof Poll || restored != null;
     }
 
     /**
@@ -172,6 +178,10 @@ public final class PlacementDriver {
             throw new StartException(refusal.reason());
         }
         Run run = (Run) step;
+        if (restored != null) {
+            RestoreWait wait = new RestoreWait(restored, run, new SecureRandom().nextLong() | 1);
+            var unused = loop.run(wait.open(), wait, "waiting for the old cluster to stop");
+        }
         if (forced) {
             return seating.forced(run);
         }

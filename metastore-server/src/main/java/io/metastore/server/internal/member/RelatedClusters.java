@@ -57,6 +57,7 @@ class RelatedClusters {
 
     private final BootstrapFlags flags;
     private final List<Member> former;
+    private final List<Member> founder;
     private final Callers callers = new Callers(CALLER_MEMORY);
 
     /** The unlisted URLs that were polled, and have not shown a related member since. */
@@ -64,11 +65,37 @@ class RelatedClusters {
 
     private record Pause(long since, long millis) {}
 
-    /** @param former the members that this one has dropped by a force. If they have removed it, they never call */
-    RelatedClusters(BootstrapFlags flags, List<Member> former) {
+    /**
+     * Starts without suspects.
+     *
+     * @param former the members that this one has dropped by a force or a restore. If they have removed it, they never call
+     * @param founder see {@link #founderToCall}
+     */
+    RelatedClusters(BootstrapFlags flags, List<Member> former, List<Member> founder) {
+        this.founder = founder;
         this.flags = flags;
         this.former =
                 former.stream().filter(member -> !member.peerUrls().isEmpty()).toList();
+    }
+
+    /**
+     * The member that has founded this cluster alone, if it is among the known ones. While the list lacks it, this member
+     * keeps calling it, unless the operator has put other members in {@code --initial-cluster} instead.
+     */
+    static List<Member> founderToCall(BootstrapFlags flags, Seat seat, List<Member> known) {
+        List<Member> others = flags.otherInitialMembers();
+        return known.stream()
+                .filter(member -> flags.checks() && seat.former().isEmpty())
+                .filter(member -> member.id() != seat.identity().memberId()
+                        && seat.identity().wasFoundedAloneBy(member.id()))
+                .limit(1)
+                .filter(member ->
+                        others.isEmpty() || others.stream().anyMatch(other -> BootstrapFlags.overlap(other, member)))
+                .toList();
+    }
+
+    List<Member> founder() {
+        return founder;
     }
 
     /** Reports a server of another cluster or history that has called, or has responded at a member's URL. */
@@ -85,8 +112,9 @@ class RelatedClusters {
      */
     boolean listensFirst(MemberReport own, boolean hadPeers, boolean justRestored) {
         HistoryClaim claim = own.history();
-        boolean forced = !former.isEmpty() || (claim != null && claim.history().getForcedFrom() != 0 && hadPeers);
-        boolean restored = claim != null && claim.history().getRestoredRevision() != 0 && flags.automatic();
+        boolean forced = (!former.isEmpty() && !isRestored(own))
+                || (claim != null && claim.history().getForcedFrom() != 0 && hadPeers);
+        boolean restored = isRestored(own) && flags.automatic();
         return own.members().size() == 1 && (forced || restored || justRestored);
     }
 
@@ -116,17 +144,18 @@ class RelatedClusters {
         boolean urgent = outlived
                 && !(flags.initial().size() == 1
                         && BootstrapFlags.isKnownByName(flags.initial().get(0)));
-        List<URI> founder = urlsOfSoleFounder(own);
+        List<URI> brief = urlsOfSoleFounder(own);
         for (URI url : unlisted) {
             pauses.compute(
                     url,
                     (same, last) -> new Pause(
                             now,
-                            urgent || founder.contains(url)
+                            urgent || brief.contains(url)
                                     ? CALL_INTERVAL
                                     : pauseAfter(last == null ? 0 : last.millis)));
         }
-        boolean introduces = !unlisted.isEmpty() && (hasMemberAtInitialUrl(own) || outlived || !former.isEmpty());
+        boolean introduces = !unlisted.isEmpty()
+                && (hasMemberAtInitialUrl(own) || outlived || !former.isEmpty() || !founder.isEmpty());
         Set<URI> calling = callers.recent(now);
         if (!own.runsAtItsUrls() || (calling.isEmpty() && !introduces)) {
             return List.of();
@@ -145,16 +174,23 @@ class RelatedClusters {
     }
 
     /**
-     * Suppose that m1 founded this automatic cluster alone, m2 joined, and m1 was removed. If m1 returns empty, it
-     * founds a second cluster unless m2 calls while it listens, which is brief unless m1 has a host name. The cluster
-     * ID derives from the initial members, so it shows m2 that m1 was the only one.
+     * Suppose that m1 founded this cluster alone, m2 joined, and m1 was removed. If m1 returns empty, it founds a second
+     * cluster unless m2 calls while it listens, which is brief unless m1 has a host name and uses auto. The cluster ID
+     * derives from the initial members, so it shows m2 that m1 was the only one.
      */
     private List<URI> urlsOfSoleFounder(MemberReport own) {
-        return urlsOf(ClusterPeers.union(former, flags.otherInitialMembers()).stream()
-                .filter(member -> flags.automatic()
-                        && BootstrapFlags.clusterIdOf(List.of(member)) == own.clusterId()
+        if (!flags.automatic()) {
+            return urlsOf(founder);
+        }
+        return urlsOf(suspects().stream()
+                .filter(member -> BootstrapFlags.clusterIdOf(List.of(member)) == own.clusterId()
                         && !BootstrapFlags.isKnownByName(member))
                 .toList());
+    }
+
+    private List<Member> suspects() {
+        return ClusterPeers.union(
+                ClusterPeers.union(former, founder), flags.automatic() ? flags.otherInitialMembers() : List.of());
     }
 
     /**
@@ -176,7 +212,7 @@ class RelatedClusters {
     }
 
     private List<URI> dueUnlisted(List<Member> listed, long now) {
-        return ClusterPeers.union(former, flags.automatic() ? flags.otherInitialMembers() : List.of()).stream()
+        return suspects().stream()
                 .filter(suspect -> listed.stream().noneMatch(member -> BootstrapFlags.overlap(member, suspect)))
                 .flatMap(suspect -> PeerUrls.of(suspect).stream())
                 .distinct()
@@ -261,11 +297,32 @@ class RelatedClusters {
         if (own.hasHistoryOf(other) || !own.runsAtItsUrls() || !other.runsAtItsUrls()) {
             return false;
         }
+        if ((isRestored(own) && succeeds(own, other)) || (isRestored(other) && succeeds(other, own))) {
+            return true;
+        }
         boolean sameFlags = flags.automatic() && other.automatic() && flags.isSharedBy(other);
         if (lists(own, other) || lists(other, own) || hasDropped(own, other) || hasDropped(other, own)) {
             return sameFlags || own.clusterId() == other.clusterId();
         }
         return sameFlags && stemsFromItsFlags(own) && stemsFromItsFlags(other);
+    }
+
+    private static boolean isRestored(MemberReport report) {
+        HistoryClaim claim = report.history();
+        return claim != null && claim.history().getRestoredRevision() != 0;
+    }
+
+    /**
+     * Whether the snapshot of a restored member came from the other's cluster: that lists one of the snapshot's members, with
+     * its ID and URL. A server that is reused as a cluster of one gets its former ID again, and does not count.
+     */
+    static boolean succeeds(MemberReport restored, MemberReport other) {
+        boolean reused =
+                other.members().size() == 1 && BootstrapFlags.clusterIdOf(other.members()) == other.clusterId();
+        return !restored.former().isEmpty()
+                && !reused
+                && ClusterPeers.union(restored.former(), List.of(restored.responder())).stream()
+                        .anyMatch(member -> PeerUrls.overlap(other.urlsOf(member.id()), PeerUrls.of(member)));
     }
 
     /**

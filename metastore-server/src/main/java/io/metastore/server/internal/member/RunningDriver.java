@@ -53,6 +53,7 @@ public final class RunningDriver {
     private final StopRules rules = new StopRules();
     private final RunningMachine machine;
     private final Start start;
+    private final boolean foundedAlone;
     private final DataDirectory data;
     private final StateMachine state;
     private final HistoryDriver history;
@@ -89,17 +90,18 @@ public final class RunningDriver {
             DataDirectory data,
             StateMachine state,
             Seat seat,
+            RelatedClusters related,
             Start start,
             HistoryDriver history,
             Duration pollTimeout) {
         this.flags = flags;
         this.start = start;
+        this.foundedAlone = seat.identity().wasFoundedAloneBy(seat.identity().memberId());
         this.data = data;
         this.state = state;
         this.history = history;
         this.pollTimeout = pollTimeout;
-        this.machine = new RunningMachine(
-                flags, seat, rules, new RelatedClusters(flags, seat.former()), new Host(), PollLoop::now);
+        this.machine = new RunningMachine(flags, seat, rules, related, new Host(), PollLoop::now);
         this.dataLoss = new DataLossDetector(
                 state.members(),
                 !data.marks().isNew(),
@@ -181,6 +183,7 @@ public final class RunningDriver {
 
     private void warnIfOutgrown() {
         if (flags.isInitialMember()
+                && foundedAlone
                 && flags.otherInitialMembers().isEmpty()
                 && state.members().members().size() > 1
                 && !warned.getAndSet(true)) {

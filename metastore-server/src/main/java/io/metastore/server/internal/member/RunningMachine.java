@@ -176,6 +176,7 @@ class RunningMachine {
                 .cluster(seat.identity().clusterId())
                 .members(members)
                 .former(seat.former())
+                .founder(related.founder())
                 .appliedIndex(host.appliedIndex())
                 .history(host.history())
                 .noData(host.isEmptyFounder())

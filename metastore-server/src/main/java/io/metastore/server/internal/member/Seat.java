@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * @param members its cluster, as far as it knows before it replays the log
  * @param announced the peer URLs that it sends to peers
  * @param place how its flags relate to the peer URLs that the member list has for it
- * @param former the members that it has dropped by a force, including the force of this start
+ * @param former the members that it has dropped by a restore or a force, including the force of this start
  */
 public record Seat(Identity identity, List<Member> members, List<URI> announced, Place place, List<Member> former) {
 

@@ -4,6 +4,7 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.net.peer.HistoryClaim;
 import java.net.URI;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -103,5 +104,11 @@ class StopRules {
 
     static String dataIsGone(long member) {
         return String.valueOf(Bootstrap.dataIsGone(member).getMessage());
+    }
+
+    static String belongToAnotherCluster(Collection<URI> peers) {
+        return "cannot form a new cluster: the listed peers " + peers
+                + " belong to another cluster; join that cluster (add this member, and start it with"
+                + " --initial-cluster-state=existing), or stop those peers";
     }
 }

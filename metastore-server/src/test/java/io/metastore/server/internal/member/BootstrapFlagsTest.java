@@ -50,6 +50,6 @@ class BootstrapFlagsTest {
 
     private static BootstrapFlags flags(String name, String list, String token) throws ConfigException {
         InitialCluster cluster = InitialCluster.of(list, token);
-        return BootstrapFlags.of(name, cluster.requireMember(name), cluster, true, false, true);
+        return BootstrapFlags.of(name, cluster.requireMember(name), cluster, true, false, false, true);
     }
 }

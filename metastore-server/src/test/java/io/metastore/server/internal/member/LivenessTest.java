@@ -9,6 +9,7 @@ import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
@@ -109,10 +110,9 @@ class LivenessTest {
                     .addPeerURLs(url)
                     .build();
             onLeader(leader -> leader.cluster().memberUpdate(request));
-            Path file =
-                    directory.resolve(member.name().equals("m1") ? "m2" : "m1").resolve("member/peers");
+            Path dataDir = directory.resolve(member.name().equals("m1") ? "m2" : "m1");
             Identity reader = new Identity(member.status().getHeader().getClusterId(), 0);
-            Eventually.await(LocalCluster.BOUND, () -> file + " has " + url, () -> new PeerUrlFile(file, reader)
+            Eventually.await(LocalCluster.BOUND, () -> dataDir + " has " + url, () -> PeerUrlFile.in(dataDir, reader)
                     .peers()
                     .get(0)
                     .peerUrls()

@@ -32,13 +32,69 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("member")
 @Timeout(180)
 class LostVolumesTest extends VolumeScenario {
+    private static final Map<Flag, String> UNCHECKED = Map.of(Flag.MEMBERSHIP_CHECKS, "false");
+
+    @Test
+    void twoEmptyMembersFoundNoClusterWithoutTheThird() throws Exception {
+        startAll("new");
+        initial.forEach(Node::kill);
+        Stream.of(a, b).forEach(node -> node.wipe().launch("new"));
+        Stream.of(a, b).forEach(Node::awaitFounding);
+
+        c.launch("new");
+
+        assertThatThrownBy(() -> a.started.get(60, TimeUnit.SECONDS))
+                .hasMessageContaining("--force-new-cluster")
+                .isInstanceOf(ExecutionException.class);
+    }
+
+    @Test
+    void firstMemberThatReturnsEmptyExitsAlthoughItWasRemoved() throws Exception {
+        initial = List.of(a);
+        a.launch("auto").put("old");
+        b.launch("auto").put("joint");
+        c.launch("auto").put("final");
+        MemberRemoveRequest removal =
+                MemberRemoveRequest.newBuilder().setID(a.voter().id()).build();
+        Eventually.answer(LocalCluster.BOUND, () -> b.voter().cluster().memberRemove(removal));
+        Eventually.await(LocalCluster.BOUND, () -> "a has left", () -> a.isMarked("removed"));
+        initial = List.of(a, b, c);
+        Stream.of(b, c).forEach(Node::kill);
+        Stream.of(b, c).forEach(node -> node.launch("existing"));
+        b.put("restarted");
+
+        initial = List.of(a);
+        a.wipe().launch("new");
+
+        assertThatThrownBy(() -> a.started.get(60, TimeUnit.SECONDS))
+                .hasMessageContaining("has belonged to the cluster");
+        assertThat(a.isMarked("lost")).isTrue();
+        assertThat(a.launch("new", UNCHECKED).has("old")).isFalse();
+    }
+
+    @Test
+    void restoredMemberWaitsUntilTheOldMembersHaveStopped() throws Exception {
+        startAll("new");
+        Path snapshot = saveSnapshot();
+        initial = List.of(a);
+        restore(snapshot, a);
+        a.launch("new").awaitPlacement();
+        b.put("on the old cluster");
+        assertThat(a.started).isNotDone();
+
+        Stream.of(b, c).forEach(Node::kill);
+
+        assertThat(a.has("old")).isTrue();
+        a.put("restored");
+    }
+
     @Test
     void lastCopyRefusesTheClusterThatTwoEmptyMembersFormedAndCanTakeThemBack() throws Exception {
         startAll("new");
         assertThat(a.file("history")).startsWith("committed").isEqualTo(c.file("history"));
         initial.forEach(Node::kill);
         String history = c.file("history");
-        Stream.of(a, b).forEach(node -> node.wipe().launch("new"));
+        Stream.of(a, b).forEach(node -> node.wipe().launch("new", UNCHECKED));
         a.put("new");
         b.put("new");
 
@@ -59,7 +115,7 @@ class LostVolumesTest extends VolumeScenario {
     void clusterWithoutKeysGivesWayToTheLastCopy() throws Exception {
         startAll("new");
         initial.forEach(Node::kill);
-        Stream.of(a, b).forEach(node -> node.wipe().launch("new"));
+        Stream.of(a, b).forEach(node -> node.wipe().launch("new", UNCHECKED));
         a.voter();
         b.voter();
 

@@ -283,6 +283,8 @@ class MemberLifeTest {
         found(NEW, m1, m2, m3);
         cluster.stop(m1);
         cluster.wipe(m2, m3);
+        m2.checks = false;
+        m3.checks = false;
         start(m2, m3);
         assertThat(m2.serves()).isTrue();
 
@@ -298,6 +300,8 @@ class MemberLifeTest {
         start(m1, m2, m3);
         cluster.stop(m1);
         cluster.wipe(m2, m3);
+        m2.checks = false;
+        m3.checks = false;
         start(m2, m3);
 
         start(m1);

@@ -330,11 +330,12 @@ class OneHistoryTest extends VolumeScenario {
     @Test
     void memberWithWritesThatTheLeaderLacksStaysOutAndCanBeForced() throws Exception {
         startAll("new");
+        // The copy is taken after c has stopped, so c cannot tell that b has gone back.
+        c.kill();
         b.kill();
         Path older = directory.resolve("older");
         FileTrees.copy(b.dataDir(), older);
         b.launch("new").put("joined");
-        c.kill();
         for (int i = 0; i < 10; i++) {
             a.put("only on a and b");
         }

@@ -23,7 +23,7 @@ class PlacementTest {
     private static final Run WITHHOLDS = CLAIMS.asCopy();
 
     private final Placement placement = new Placement(
-            new BootstrapFlags(C, List.of(A, B, C), 7, "token", false, false, true),
+            new BootstrapFlags(C, List.of(A, B, C), 7, "token", false, true, false, true),
             new Placement.Flagged(BOTH, BOTH, BOTH, List.of()),
             running(C),
             0,

@@ -1,6 +1,7 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.raft.Leadership;
+import io.metastore.raft.internal.storage.VoterMarks;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
@@ -19,6 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** A rule that the simulation can break, and the check that must then fail. */
 enum PlantedFault {
@@ -66,7 +68,18 @@ enum PlantedFault {
     REMOVED_FIRST_MEMBER_IS_NOT_CALLED("founded a second cluster"),
     POLLS_DO_NOT_BACK_OFF("polls a silent address too often"),
     UNCHECKED_MEMBER_WAITS("waits despite the flag"),
-    UNCHECKED_FORCE_ACTS_ONCE("ignores a force despite the flag");
+    UNCHECKED_FORCE_ACTS_ONCE("ignores a force despite the flag"),
+    OLDER_COPY_VOTES("serves without an acknowledged write"),
+    NEWEST_OF_ALL_NEEDS_A_TRUSTED_QUORUM("does not return"),
+    NEW_IGNORES_SILENT_PEERS("founded without agreement"),
+    SOLE_MEMBER_WITH_NEW_DOES_NOT_LISTEN("founded beside its running cluster"),
+    ONLY_AUTO_CALLS_THE_REMOVED_FOUNDER("founded a second cluster"),
+
+    /** {@link SimulatedProcedures} applies this one. */
+    RESTORE_FORGETS_THE_OLD_MEMBERS("serves beside the old cluster"),
+
+    /** {@link SimulatedPods} applies this one. */
+    RESTORED_MEMBER_DOES_NOT_WAIT("a restored member does not wait");
 
     final String violation;
 
@@ -79,16 +92,32 @@ enum PlantedFault {
     }
 
     BootstrapFlags flags(BootstrapFlags flags) {
-        return this == (flags.forces() ? UNCHECKED_FORCE_ACTS_ONCE : UNCHECKED_MEMBER_WAITS)
-                ? new BootstrapFlags(
-                        flags.self(),
-                        flags.initial(),
-                        flags.clusterId(),
-                        flags.token(),
-                        flags.automatic(),
-                        flags.forces(),
-                        true)
-                : flags;
+        boolean alone = flags.initial().size() == 1;
+        return new BootstrapFlags(
+                flags.self(),
+                flags.initial(),
+                flags.clusterId(),
+                flags.token(),
+                flags.automatic(),
+                flags.mayFound() && this != (alone ? SOLE_MEMBER_WITH_NEW_DOES_NOT_LISTEN : NEW_IGNORES_SILENT_PEERS),
+                flags.forces(),
+                flags.checks() || this == (flags.forces() ? UNCHECKED_FORCE_ACTS_ONCE : UNCHECKED_MEMBER_WAITS));
+    }
+
+    VoterMarks voterMarks(SimulatedPod pod) {
+        PlantedFault fault = this;
+        return new VoterMarks(
+                pod.id(), pod.volume.marks, () -> SimulatedRaft.positionOf(pod), SimulatedPods.ROUND_MILLIS) {
+            @Override
+            protected Position markOf(long member) {
+                return fault == OLDER_COPY_VOTES ? Position.NONE : super.markOf(member);
+            }
+
+            @Override
+            protected boolean isNewestOf(Set<Long> voters, long now) {
+                return fault != NEWEST_OF_ALL_NEEDS_A_TRUSTED_QUORUM && super.isNewestOf(voters, now);
+            }
+        };
     }
 
     BootstrapMachine machine(BootstrapFlags flags, BootstrapMachine.Disk stored, long start) {
@@ -230,9 +259,14 @@ enum PlantedFault {
         };
     }
 
-    RelatedClusters relatedClusters(BootstrapFlags flags, List<Member> former) {
+    RelatedClusters relatedClusters(BootstrapFlags flags, List<Member> former, List<Member> founder) {
         PlantedFault fault = this;
-        return new RelatedClusters(flags, former) {
+        return new RelatedClusters(
+                flags,
+                former,
+                fault == ONLY_AUTO_CALLS_THE_REMOVED_FOUNDER || fault == REMOVED_FIRST_MEMBER_IS_NOT_CALLED
+                        ? List.of()
+                        : founder) {
             @Override
             boolean isRelatedWithData(MemberReport own, MemberReport other) {
                 return fault != ONLY_A_SERVING_MEMBER_HAS_DATA && super.isRelatedWithData(own, other);

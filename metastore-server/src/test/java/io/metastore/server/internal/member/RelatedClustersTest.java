@@ -23,8 +23,8 @@ class RelatedClustersTest {
             .addFormerMembers(C.toProto())
             .build();
 
-    private final RelatedClusters related =
-            new RelatedClusters(new BootstrapFlags(A, List.of(A), 7, "token", false, false, true), List.of(B, C));
+    private final RelatedClusters related = new RelatedClusters(
+            new BootstrapFlags(A, List.of(A), 7, "token", false, true, false, true), List.of(B, C), List.of());
 
     @Test
     void forcedMemberGivesWayToADroppedMemberThatServes() {

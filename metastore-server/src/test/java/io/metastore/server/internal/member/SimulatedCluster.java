@@ -1,7 +1,11 @@
 package io.metastore.server.internal.member;
 
+import io.metastore.api.log.History;
+import io.metastore.server.config.InitialCluster;
+import io.metastore.server.internal.features.backup.SnapshotMembers;
 import io.metastore.server.internal.member.SimulatedPod.InitialState;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
+import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -68,6 +72,37 @@ final class SimulatedCluster {
             pod.volume = new Volume();
             pod.dropsInitialFlags = false; // an empty server needs them
         }
+    }
+
+    /** Stops the machine, and replaces its directory by an older copy. */
+    void putBack(SimulatedPod pod, Volume copy) {
+        stop(pod);
+        world.note(pod, "gets an older copy");
+        copy.flagSeen = pod.volume.flagSeen;
+        pod.detached.add(pod.volume);
+        pod.volume = copy;
+    }
+
+    /** Stops the machine, and restores the snapshot on it as a cluster of one, with a new token. */
+    void restore(SimulatedPod pod, SimulatedLog snapshot, boolean keepsOldMembers) {
+        wipe(pod);
+        world.note(pod, "is restored");
+        pod.initialMembers = urlsByName(List.of(pod));
+        pod.forceFlag = false;
+        Bootstrap bootstrap = Bootstrap.forNewCluster(
+                new InitialCluster(pod.initialMembers, "restored-" + world.newId(), false, true), List.of(pod.url));
+        History history = History.newBuilder()
+                .setId(world.newId())
+                .setGeneration(1)
+                .setRestoredRevision(1)
+                .build();
+        pod.volume.identity = bootstrap.identity();
+        pod.volume.log = SimulatedLog.first(history, bootstrap.founders(), snapshot.writes());
+        pod.volume.historyFile = new HistoryClaim(history, true);
+        pod.volume.former =
+                keepsOldMembers ? new SnapshotMembers(snapshot.members()).droppedBy(bootstrap.founders()) : List.of();
+        pod.volume.restored = true;
+        pod.volume.served = true;
     }
 
     /** Stops the machine, and gives it another address and name. */

@@ -1,7 +1,9 @@
 package io.metastore.server.internal.member;
 
+import io.metastore.raft.internal.storage.VoterMarks;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.HistoryClaim;
@@ -41,6 +43,15 @@ final class SimulatedPod {
 
         StopMark mark = StopMark.NONE;
         List<Member> former = List.of();
+
+        /** See {@link PeerUrlFile#soleFounder}. */
+        List<Member> soleFounder = List.of();
+
+        VoterMarks.Report marks = VoterMarks.Report.of(VoterMarks.Position.NONE);
+
+        /** Whether it was restored, and no member has run on it since. */
+        boolean restored;
+
         boolean served;
         boolean flagSeen;
         boolean toldOfRemoval;
@@ -56,6 +67,8 @@ final class SimulatedPod {
             copy.bootstrap = bootstrap;
             copy.mark = mark;
             copy.former = former;
+            copy.soleFounder = soleFounder;
+            copy.marks = marks;
             copy.served = served;
             copy.expendable = expendable;
             return copy;
@@ -96,6 +109,7 @@ final class SimulatedPod {
         SimulatedHistory history;
         SimulatedHost host;
         RunningMachine machine;
+        VoterMarks marks;
         /** The steps of the machine that are not carried out yet. */
         final List<BootstrapStep> decisions = new ArrayList<>();
 
@@ -172,17 +186,25 @@ final class SimulatedPod {
                     DEFAULT_URLS,
                     new InitialCluster(Map.of(name(), DEFAULT_URLS), "etcd-cluster", false, true),
                     false,
+                    true,
                     forceFlag,
                     checks);
         }
         if (initialMembers != null) {
             InitialCluster cluster = new InitialCluster(initialMembers, "etcd-cluster", false, true);
-            return BootstrapFlags.of(name(), advertised(), cluster, state == InitialState.AUTO, forceFlag, checks);
+            return BootstrapFlags.of(
+                    name(),
+                    advertised(),
+                    cluster,
+                    state == InitialState.AUTO,
+                    state == InitialState.NEW,
+                    forceFlag,
+                    checks);
         }
         return FLAGS.computeIfAbsent(
                 List.of(url, listedNamespace, replicas, forceFlag),
                 key -> BootstrapFlags.of(
-                        name(), List.of(url), initialCluster(replicas, "etcd-cluster"), true, forceFlag, true));
+                        name(), List.of(url), initialCluster(replicas, "etcd-cluster"), true, false, forceFlag, true));
     }
 
     Placement.Flagged flagged() {

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
  * and {@link RunningMachine}, and checks the {@link SimulatedOutcomes} in every round. {@link SimulatedNetwork}
  * connects them, and {@link SimulatedRaft} replicates.
  *
- * <p>No member gets an older copy of its own volume, a promotion takes effect at once, and every caller arrives before
- * a member serves. {@code OldCopyTest}, {@code LostVolumesTest} and {@code OneHistoryTest} cover those.
+ * <p>Logs have no terms, a promotion takes effect at once, and every caller arrives before a member serves. {@code
+ * OldCopyTest}, {@code LostVolumesTest} and {@code OneHistoryTest} cover those.
  */
 final class SimulatedPods {
     static final long ROUND_MILLIS = 4_000;
@@ -124,6 +124,13 @@ final class SimulatedPods {
             Placement placement = fault.placement(pod, pod.stored(), newId());
             pod.process.starting = placement;
             take(pod, placement.open(now));
+        } else if (step instanceof Run
+                && pod.volume.restored
+                && pod.process.starting instanceof Placement
+                && fault != PlantedFault.RESTORED_MEMBER_DOES_NOT_WAIT) {
+            RestoreWait wait = new RestoreWait(pod.stored(), step, newId());
+            pod.process.starting = wait;
+            take(pod, wait.open());
         } else {
             note(pod, step);
             if (step instanceof BootstrapStep.Start start) {
@@ -134,7 +141,7 @@ final class SimulatedPods {
         }
     }
 
-    /** A model of {@link Bootstrap#of}, for an empty directory without auto. */
+    /** A model of {@link Bootstrap#of}, for an empty directory that the machine does not wait with. */
     private BootstrapStep bootstrapAsEtcd(SimulatedPod pod) {
         BootstrapFlags flags = pod.process.flags;
         Poll poll = Poll.of(BootstrapFlags.urlsOf(flags.otherInitialMembers()), "");
@@ -183,7 +190,13 @@ final class SimulatedPods {
         pod.process.startedEmpty = pod.volume.log == null;
         pod.process.handshake = network.handshakeOf(pod);
         pod.process.host = new SimulatedHost(this, pod);
-        RelatedClusters related = fault.relatedClusters(pod.process.flags, pod.volume.former);
+        pod.volume.restored = false;
+        pod.process.marks = fault.voterMarks(pod);
+        List<Member> known = ClusterPeers.union(pod.process.seat.members(), pod.volume.soleFounder);
+        RelatedClusters related = fault.relatedClusters(
+                pod.process.flags,
+                pod.volume.former,
+                RelatedClusters.founderToCall(pod.process.flags, pod.process.seat, known));
         pod.process.machine = new RunningMachine(
                 pod.process.flags, pod.process.seat, stopRules, related, pod.process.host, () -> now);
     }
@@ -193,8 +206,18 @@ final class SimulatedPods {
         boolean own =
                 bootstrap.contacts().stream().allMatch(m -> m.peerUrls().get(0).contains(pod.namespace));
         require(own, pod, "joined a stranger");
+        // With new, an initial member may start after the others have founded the cluster.
+        boolean late = !pod.process.flags.automatic()
+                && pods.stream()
+                        .anyMatch(other -> other.runs()
+                                && other.volume.log != null
+                                && other.volume
+                                        .log
+                                        .find(bootstrap.identity().memberId())
+                                        .filter(self -> !Bootstrap.hasRun(self))
+                                        .isPresent());
         for (SimulatedPod other :
-                bootstrap.founders().isEmpty() || !pod.process.flags.automatic() ? List.<SimulatedPod>of() : pods) {
+                bootstrap.founders().isEmpty() || !pod.checks || late ? List.<SimulatedPod>of() : pods) {
             if (other != pod && bootstrap.founders().stream().anyMatch(other::isAt)) {
                 boolean agrees = other.waits()
                         ? other.process.flags.initial().equals(bootstrap.founders())

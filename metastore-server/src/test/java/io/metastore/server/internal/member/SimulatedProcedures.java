@@ -8,7 +8,9 @@ import io.metastore.server.internal.net.peer.PeerUrls;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -49,9 +51,8 @@ final class SimulatedProcedures {
             found(1 + random.nextInt(3));
             for (int i = 0; i < PROCEDURES; i++) {
                 cluster.put();
-                Set<Long> writes = cluster.leader().orElseThrow().volume.writes();
                 Collections.shuffle(members, random);
-                act(members.get(0), List.copyOf(members.subList(1, members.size())));
+                Set<Long> writes = act(members.get(0), List.copyOf(members.subList(1, members.size())));
                 applyRemedies();
                 requireService(writes);
             }
@@ -81,9 +82,11 @@ final class SimulatedProcedures {
 
     // Procedures
 
-    private void act(SimulatedPod pod, List<SimulatedPod> others) {
+    /** Returns the writes that the cluster must have afterwards. */
+    private Set<Long> act(SimulatedPod pod, List<SimulatedPod> others) {
+        Set<Long> writes = cluster.leader().orElseThrow().volume.writes();
         boolean spare = others.size() > 1; // the others are a quorum
-        switch (random.nextInt(8)) {
+        switch (random.nextInt(11)) {
             case 0 -> restartWithoutInitialFlags();
             case 1 -> moveBeforeTheUpdate(pod);
             case 2 -> {
@@ -110,6 +113,19 @@ final class SimulatedProcedures {
                     loseTwoDisks(pod, others);
                 } else if (others.isEmpty() && asFounded && automatic) {
                     growAndRemoveTheFirstMember(pod);
+                } else if (others.isEmpty() && asFounded && checks) {
+                    growAndLoseTheFirstDisk(pod);
+                }
+            }
+            case 7 -> {
+                if (spare) {
+                    putBackBesideALaggingMember(pod, others.get(0), others.get(1));
+                }
+            }
+            case 8 -> putAllBack();
+            case 9 -> {
+                if (spare) {
+                    return restoreBesideTheOldMembers(pod, others);
                 }
             }
             case 6 -> {
@@ -122,6 +138,7 @@ final class SimulatedProcedures {
                 recoverWith(pod, List.of());
             }
         }
+        return writes;
     }
 
     private void restartWithoutInitialFlags() {
@@ -190,13 +207,18 @@ final class SimulatedProcedures {
         others.forEach(cluster::wipe);
         others.forEach(cluster::start);
         cluster.settle();
+        if (checks) {
+            others.forEach(
+                    pod -> world.require(waitOf(pod).contains("--membership-checks=false"), pod, "names no remedy"));
+        }
         cluster.start(survivor);
         world.rounds(1);
         world.require(survivor.runs(), survivor, "the survivor exited");
         cluster.settle();
         for (SimulatedPod pod : others) {
             world.require(!pod.serves(), pod, "serves an empty store");
-            world.require(exitOf(pod).contains("--force-new-cluster"), pod, "names no remedy");
+            String reason = waitOf(pod) + exitOf(pod);
+            world.require(reason.contains("--force-new-cluster"), pod, "names no remedy");
         }
         others.forEach(cluster::wipe);
         recoverWith(survivor, others);
@@ -220,6 +242,95 @@ final class SimulatedProcedures {
             world.rounds(1);
             world.require(!first.foundedAlone(), first, "founded a second cluster");
         }
+    }
+
+    /** The first member keeps an {@code --initial-cluster} of only itself, as with kubeadm or the library. */
+    private void growAndLoseTheFirstDisk(SimulatedPod first) {
+        asFounded = false;
+        for (int i = 0; i < 2; i++) {
+            SimulatedPod pod = machine();
+            members.add(pod);
+            add(pod);
+            cluster.start(pod);
+            cluster.settle();
+        }
+        cluster.wipe(first);
+        boolean removes = random.nextBoolean();
+        if (removes) {
+            cluster.memberRemove(first);
+        }
+        cluster.start(first);
+        for (int i = 0; i < 9; i++) {
+            world.rounds(1);
+            world.require(!first.foundedAlone(), first, "founded a second cluster");
+        }
+        List<SimulatedPod> others = members.stream().filter(pod -> pod != first).toList();
+        others.forEach(cluster::stop);
+        cluster.settle();
+        world.require(!first.foundedAlone(), first, "founded a cluster although it had met its own");
+        others.forEach(cluster::start);
+        cluster.stop(first);
+        cluster.settle();
+        if (!removes) {
+            cluster.memberRemove(first);
+        }
+        add(first);
+        cluster.start(first);
+    }
+
+    /** The lagging member has seen the copied one get further than its copy. */
+    private void putBackBesideALaggingMember(SimulatedPod copied, SimulatedPod lagging, SimulatedPod third) {
+        SimulatedPod.Volume copy = copied.volume.copy();
+        cluster.put();
+        cluster.stop(lagging);
+        cluster.settle();
+        cluster.put();
+        Set<Long> writes = third.volume.writes();
+        cluster.stop(third);
+        cluster.putBack(copied, copy);
+        cluster.start(copied, lagging);
+        cluster.settle();
+        world.require(!copied.serves() && !lagging.serves(), copied, "serves without an acknowledged write");
+        cluster.start(third);
+        cluster.settle();
+        requireService(writes);
+    }
+
+    /** Each copy is from another time, so the newest knows that the others have gone back. */
+    private void putAllBack() {
+        Map<SimulatedPod, SimulatedPod.Volume> copies = new LinkedHashMap<>();
+        for (SimulatedPod pod : members) {
+            cluster.put();
+            copies.put(pod, pod.volume.copy());
+        }
+        Set<Long> newest = cluster.leader().orElseThrow().volume.writes();
+        cluster.put();
+        copies.forEach(cluster::putBack);
+        members.forEach(cluster::start);
+        cluster.settle();
+        requireService(newest);
+    }
+
+    /** One machine is restored as a cluster of one while the others run. They are stopped later, and join it. */
+    private Set<Long> restoreBesideTheOldMembers(SimulatedPod pod, List<SimulatedPod> others) {
+        asFounded = false;
+        SimulatedLog snapshot = pod.volume.log;
+        cluster.restore(pod, snapshot, world.fault != PlantedFault.RESTORE_FORGETS_THE_OLD_MEMBERS);
+        cluster.start(pod);
+        for (int i = 0; i < 9; i++) {
+            world.rounds(1);
+            world.require(!pod.isWritable(), pod, "serves beside the old cluster");
+            others.forEach(old -> world.require(old.isWritable(), old, "a healthy cluster stopped serving"));
+        }
+        world.require(waitOf(pod).contains("Stop those members"), pod, "a restored member does not wait");
+        others.forEach(cluster::wipe);
+        cluster.settle();
+        for (SimulatedPod empty : others) {
+            add(empty);
+            cluster.start(empty);
+            cluster.settle();
+        }
+        return snapshot.writes();
     }
 
     /** The runbook's steps for a quorum loss. A tool that sets {@code --membership-checks=false} deletes no mark. */

@@ -1,6 +1,9 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.raft.Leadership;
+import io.metastore.raft.internal.storage.VoterMarks;
+import io.metastore.raft.internal.storage.VoterMarks.Position;
+import io.metastore.raft.internal.storage.VoterMarks.Report;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.replication.MembershipOrder;
 import io.metastore.server.internal.replication.cluster.ChangeRule;
@@ -8,16 +11,22 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.Command;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
  * A model of Raft for {@link SimulatedPods}, whose leader replicates at once. It admits changes with the real {@link JoinRule},
- * {@link ChangeRule} and {@link MembershipOrder}.
+ * {@link ChangeRule} and {@link MembershipOrder}, and counts votes with the real {@link VoterMarks}.
  */
 final class SimulatedRaft {
     private final SimulatedPods world;
+    private long terms;
+
+    /** By cluster ID, the only initial member or 0. */
+    private final Map<Long, Long> founders = new HashMap<>();
 
     SimulatedRaft(SimulatedPods world) {
         this.world = world;
@@ -59,9 +68,7 @@ final class SimulatedRaft {
                 followers.add(peer);
             }
         }
-        long votes = followers.stream()
-                .filter(peer -> voters.stream().anyMatch(voter -> voter.id() == peer.id()))
-                .count();
+        long votes = countVotes(pod, followers, voters.stream().map(Member::id).collect(Collectors.toSet()));
         if (votes <= voters.size() / 2 || voters.stream().noneMatch(voter -> voter.id() == pod.id())) {
             return false;
         }
@@ -74,6 +81,48 @@ final class SimulatedRaft {
                 .forEach(joiner -> world.network.replayOldList(joiner, current));
         commit(pod, current);
         return true;
+    }
+
+    /** A pre-vote that reaches every peer, and then the vote of those whose logs are not newer. */
+    private long countVotes(SimulatedPod candidate, List<SimulatedPod> willing, Set<Long> voters) {
+        VoterMarks own = candidate.process.marks;
+        for (SimulatedPod peer : candidate.process.links.values()) {
+            peer.process.marks.hear(candidate.id(), own.campaign(voters, world.now), world.now);
+            own.hear(peer.id(), peer.process.marks.respond(), world.now);
+            peer.volume.marks = peer.process.marks.stored();
+        }
+        Report request = own.campaign(voters, world.now);
+        candidate.volume.marks = own.stored();
+        long term = ++terms;
+        return willing.stream()
+                .filter(peer -> voters.contains(peer.id()))
+                .filter(peer -> {
+                    VoterMarks theirs = peer.process.marks;
+                    if (peer == candidate) {
+                        return true;
+                    }
+                    theirs.hear(candidate.id(), request, world.now);
+                    return theirs.mayVoteFor(candidate.id(), request)
+                            && own.mayCount(peer.id(), theirs.respond(), term, false, voters, world.now);
+                })
+                .count();
+    }
+
+    /** A heartbeat of a leader whose followers have acknowledged its whole log. */
+    private void publishMarks(SimulatedPod leader, List<SimulatedPod> group) {
+        Map<Long, Position> held = new HashMap<>();
+        group.forEach(pod -> held.put(pod.id(), positionOf(pod)));
+        Report report = leader.process.marks.lead(held);
+        for (SimulatedPod pod : group) {
+            pod.process.marks.leaderKnown();
+            pod.process.marks.follow(report);
+            var unused = pod.process.marks.respond(); // notices that it has caught up
+            pod.volume.marks = pod.process.marks.stored();
+        }
+    }
+
+    static Position positionOf(SimulatedPod pod) {
+        return pod.volume.log == null ? Position.NONE : new Position(1, indexOf(pod));
     }
 
     private void lead(SimulatedPod leader) {
@@ -110,16 +159,29 @@ final class SimulatedRaft {
     }
 
     void commit(SimulatedPod leader, SimulatedLog log) {
-        for (SimulatedPod pod : world.pods) {
-            if (pod.runs() && pod.process.leader == leader) {
-                world.outcomes.checkReplication(leader, pod, log);
-                forgetOutdatedUrls(pod, log);
-                pod.volume.log = log;
-                pod.process.replayed = true;
-                pod.process.history.replicated();
-                pod.process.displaced = pod.process.seat.isDisplacedIn(log.members());
-            }
+        List<SimulatedPod> group = world.pods.stream()
+                .filter(pod -> pod.runs() && pod.process.leader == leader)
+                .toList();
+        for (SimulatedPod pod : group) {
+            world.outcomes.checkReplication(leader, pod, log);
+            forgetOutdatedUrls(pod, log);
+            pod.volume.log = log;
+            log.members().stream()
+                    .filter(member -> member.id()
+                            == founders.computeIfAbsent(pod.volume.identity.clusterId(), cluster -> soleFounderOf(pod)))
+                    .forEach(founder -> pod.volume.soleFounder = List.of(founder));
+            pod.process.replayed = true;
+            pod.process.history.replicated();
+            pod.process.displaced = pod.process.seat.isDisplacedIn(log.members());
         }
+        if (!group.isEmpty()) {
+            publishMarks(leader, group);
+        }
+    }
+
+    /** The first member to commit an entry is an initial one. */
+    private static long soleFounderOf(SimulatedPod pod) {
+        return pod.volume.identity.wasFoundedAloneBy(pod.id()) ? pod.id() : 0;
     }
 
     /** A member update outdates the URLs that the member has announced. */

@@ -75,6 +75,14 @@ abstract class VolumeScenario {
             return copy;
         }
 
+        /** Waits until it has polled the initial members, and waits to found a cluster. */
+        void awaitFounding() {
+            Eventually.await(LocalCluster.BOUND, () -> volume + " waits", () -> {
+                var response = poll(MembersRequest.getDefaultInstance());
+                return response.getClusterId() == 0 && response.getNoData();
+            });
+        }
+
         /** Waits until it responds to polls without running as a member. */
         void awaitPlacement() {
             Eventually.await(

@@ -3,6 +3,7 @@ package io.metastore.server.internal.base.data;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.metastore.server.data.StartException;
+import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.internal.AtomicFile;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Properties;
 import java.util.zip.CRC32C;
@@ -120,5 +122,10 @@ public record Identity(long clusterId, long memberId) {
                 .putLong(memberId)
                 .flip());
         return Long.toHexString(crc.getValue());
+    }
+
+    /** The cluster ID derives from the IDs of the initial members, so it shows whether this member was the only one. */
+    public boolean wasFoundedAloneBy(long member) {
+        return ClusterIds.ofCluster(List.of(member)) == clusterId;
     }
 }

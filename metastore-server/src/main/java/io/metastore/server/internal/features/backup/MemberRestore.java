@@ -4,6 +4,7 @@ import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.server.internal.replication.cluster.InitialMembers;
 import io.metastore.storage.bolt.BoltFile;
@@ -18,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +83,10 @@ record MemberRestore(Settings settings, Progress progress) {
             SnapshotChecksum.Reading<StartException> write = () -> {
                 try (BoltFile file = BoltFile.open(snapshot)) {
                     staged.write(file, initial.identity(), members, settings.bumpRevision(), progress);
+                    List<Member> dropped = SnapshotMembers.read(file).droppedBy(members);
+                    if (!dropped.isEmpty()) {
+                        PeerUrlFile.in(work, initial.identity()).update(members, Set.of(), dropped);
+                    }
                 }
             };
             if (settings.skipHashCheck()) {

@@ -3,6 +3,7 @@ package io.metastore.server.internal.features.etcdimport;
 import static java.util.stream.Collectors.toSet;
 
 import com.google.common.collect.Sets;
+import io.metastore.server.internal.features.backup.EtcdJson;
 import io.metastore.storage.cluster.Member;
 import java.util.Collection;
 import java.util.List;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.metastore.api.rpc.User;
+import io.metastore.server.internal.features.backup.EtcdJson;
 import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;

@@ -5,6 +5,7 @@ import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.server.internal.features.backup.EtcdJson;
 import io.metastore.server.internal.features.etcdimport.EtcdMemberChange.Kind;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package io.metastore.server.internal.features.etcdimport;
 
 import com.google.protobuf.ByteString;
+import io.metastore.server.internal.features.backup.EtcdJson;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.internal.ReadLimit;
 import java.io.IOException;

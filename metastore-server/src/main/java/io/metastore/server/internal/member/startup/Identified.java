@@ -111,7 +111,11 @@ final class Identified {
         ServerConfig config = locked.context().config();
         BootstrapDriver.Decision decision = locked.decision();
         PlacementDriver placement = locked.driver()
-                .placement(decision, state, locked.context().host().onRemoved());
+                .placement(
+                        decision,
+                        state,
+                        LevelServices.isRestored(state),
+                        locked.context().host().onRemoved());
         if (placement.polls()) {
             locked.startProbes();
         }

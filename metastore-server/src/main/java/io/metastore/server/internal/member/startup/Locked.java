@@ -67,7 +67,7 @@ final class Locked {
         driver.data().requireNotReset();
         LogScan logScan = driver.resumes() ? scanLog(context, driver.data()) : null;
         ClientListeners listeners = ClientListeners.reserve(config, closer);
-        if (driver.resumesAlone()) {
+        if (driver.startsAlone()) {
             listeners.clients().listen(); // its clients have no other member to try, and would back off
         }
         PeerDialer dialer = new PeerDialer(PeerClientTls.load(config.peers().tls()));

@@ -1,8 +1,7 @@
-package io.metastore.server.internal.member;
+package io.metastore.server.internal.base.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.server.internal.base.data.Identity;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.nio.file.Files;

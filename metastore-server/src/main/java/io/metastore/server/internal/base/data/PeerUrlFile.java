@@ -1,7 +1,6 @@
-package io.metastore.server.internal.member;
+package io.metastore.server.internal.base.data;
 
 import io.metastore.api.peer.MembersResponse;
-import io.metastore.server.internal.base.data.Identity;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.internal.AtomicFile;
 import java.io.IOException;
@@ -24,12 +23,13 @@ import org.slf4j.LoggerFactory;
  * <p>A joining member stores all existing members before it starts Raft, and a caller sends its own URLs. So of any two
  * members, one can always introduce itself to the other.
  *
- * <p>A forced member also keeps the members that it has dropped, because they may run on as a second cluster.
+ * <p>A forced or restored member also keeps the members that it has dropped, because they may run on as a second cluster.
+ * Every member keeps the {@link #soleFounder}.
  *
  * <p>The file holds a CRC32C and a {@link MembersResponse}, with this member as the responder.
  * It is only a hint, so failures are logged. Thread-safe.
  */
-final class PeerUrlFile {
+public final class PeerUrlFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerUrlFile.class);
 
@@ -40,6 +40,7 @@ final class PeerUrlFile {
     private Map<Long, Member> stored;
 
     private List<Member> former = List.of();
+    private List<Member> soleFounder = List.of();
     private long index;
 
     PeerUrlFile(Path file, Identity identity) {
@@ -48,12 +49,12 @@ final class PeerUrlFile {
         this.stored = read();
     }
 
-    static PeerUrlFile in(Path dataDir, Identity identity) {
+    public static PeerUrlFile in(Path dataDir, Identity identity) {
         return new PeerUrlFile(dataDir.resolve("member").resolve("peers"), identity);
     }
 
     /** Marks the members that have never started as learners, as Raft treats them. The file has no names to tell them by. */
-    static List<Member> withVotes(List<Member> members) {
+    public static List<Member> withVotes(List<Member> members) {
         return members.stream()
                 .map(member ->
                         member.hasStarted() ? member : new Member(member.id(), "", member.peerUrls(), List.of(), true))
@@ -61,23 +62,28 @@ final class PeerUrlFile {
     }
 
     /** Includes this member, unless an earlier release has written the file. */
-    synchronized List<Member> members() {
+    public synchronized List<Member> members() {
         return List.copyOf(stored.values());
     }
 
-    List<Member> peers() {
+    public List<Member> peers() {
         return members().stream()
                 .filter(member -> member.id() != identity.memberId())
                 .toList();
     }
 
     /** The last log entry that the URLs are known to include; 0 if an earlier release has written the file. */
-    synchronized long index() {
+    public synchronized long index() {
         return index;
     }
 
-    synchronized List<Member> former() {
+    public synchronized List<Member> former() {
         return former;
+    }
+
+    /** The member that has founded this cluster alone, if this member has known it, and even if it was removed since. */
+    public synchronized List<Member> soleFounder() {
+        return soleFounder;
     }
 
     /**
@@ -85,17 +91,21 @@ final class PeerUrlFile {
      *
      * @param nextFormer replaces the former members
      */
-    void update(List<Member> members, Set<Long> removed, List<Member> nextFormer) {
+    public void update(List<Member> members, Set<Long> removed, List<Member> nextFormer) {
         update(members, removed, nextFormer, 0);
     }
 
     /** @param includedIndex the last log entry that the members include; 0 to keep the stored index */
-    synchronized void update(List<Member> members, Set<Long> removed, List<Member> nextFormer, long includedIndex) {
+    public synchronized void update(
+            List<Member> members, Set<Long> removed, List<Member> nextFormer, long includedIndex) {
         long nextIndex = includedIndex == 0 ? index : includedIndex;
         Map<Long, Member> next = new TreeMap<>(stored);
         for (Member member : members) {
             next.put(member.id(), new Member(member.id(), "", member.peerUrls(), List.of(), member.learner()));
         }
+        next.values().stream()
+                .filter(member -> identity.wasFoundedAloneBy(member.id()))
+                .forEach(founder -> soleFounder = List.of(founder));
         next.keySet().removeIf(id -> id != identity.memberId() && removed.contains(id));
         try {
             if (!next.equals(stored) || !nextFormer.equals(former) || nextIndex != index) {
@@ -126,6 +136,9 @@ final class PeerUrlFile {
                 former = content.getFormerMembersList().stream()
                         .map(Member::fromProto)
                         .toList();
+                soleFounder = content.getSoleFounderList().stream()
+                        .map(Member::fromProto)
+                        .toList();
                 if (content.getResponder().getID() == identity.memberId() && content.hasResponder()) {
                     peers.put(identity.memberId(), Member.fromProto(content.getResponder()));
                 }
@@ -149,6 +162,7 @@ final class PeerUrlFile {
             }
         }
         dropped.forEach(member -> content.addFormerMembers(member.toProto()));
+        soleFounder.forEach(member -> content.addSoleFounder(member.toProto()));
         byte[] body = content.build().toByteArray();
         ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES + body.length)
                 .putInt(checksum(ByteBuffer.wrap(body)))

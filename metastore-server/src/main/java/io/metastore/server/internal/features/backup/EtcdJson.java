@@ -1,4 +1,4 @@
-package io.metastore.server.internal.features.etcdimport;
+package io.metastore.server.internal.features.backup;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -7,21 +7,21 @@ import io.metastore.storage.cluster.Member;
 import java.util.List;
 
 /** Reads etcd's JSON records, in which an empty value may be missing or null. Malformed input throws a RuntimeException. */
-record EtcdJson(JsonObject json) {
-    static EtcdJson parse(String text) {
+public record EtcdJson(JsonObject json) {
+    public static EtcdJson parse(String text) {
         return new EtcdJson(
                 text.isEmpty() ? new JsonObject() : JsonParser.parseString(text).getAsJsonObject());
     }
 
-    EtcdJson object(String field) {
+    public EtcdJson object(String field) {
         return new EtcdJson(has(field) ? json.getAsJsonObject(field) : new JsonObject());
     }
 
-    String text(String field) {
+    public String text(String field) {
         return has(field) ? json.get(field).getAsString() : "";
     }
 
-    List<String> texts(String field) {
+    public List<String> texts(String field) {
         return has(field)
                 ? json.getAsJsonArray(field).asList().stream()
                         .map(JsonElement::getAsString)
@@ -29,12 +29,12 @@ record EtcdJson(JsonObject json) {
                 : List.of();
     }
 
-    boolean flag(String field) {
+    public boolean flag(String field) {
         return has(field) && json.get(field).getAsBoolean();
     }
 
     /** Omits the client URLs, which would mark the member as having served in the new cluster. */
-    Member member(long id) {
+    public Member member(long id) {
         return new Member(id, text("name"), texts("peerURLs"), List.of(), flag("isLearner"));
     }
 

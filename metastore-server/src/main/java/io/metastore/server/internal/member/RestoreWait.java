@@ -1,0 +1,82 @@
+package io.metastore.server.internal.member;
+
+import io.metastore.server.internal.member.BootstrapStep.Poll;
+import io.metastore.server.internal.net.peer.PeerUrls;
+import io.metastore.storage.cluster.Member;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Keeps a restored member from its first start while the cluster of its snapshot can still accept writes. Clients list the
+ * members of both, and would write to either. The member has changed no file yet, so it starts once the old ones have stopped.
+ *
+ * <p>It does no I/O and reads no clock. Thread-safe.
+ *
+ * @param stored as for {@link Placement}
+ * @param run the step that follows the wait
+ * @param process a random number other than 0
+ */
+record RestoreWait(MemberReport stored, BootstrapStep run, long process) implements PollLoop.Rules {
+    /** The first step. */
+    BootstrapStep open() {
+        return stored.former().isEmpty() ? run : poll(List.of(), "");
+    }
+
+    @Override
+    public BootstrapStep polled(Map<URI, MemberReport> responses, long now) {
+        List<MemberReport> old = responses.entrySet().stream()
+                .filter(peer ->
+                        PeerUrls.overlap(List.of(peer.getKey()), peer.getValue().urls()))
+                .map(Map.Entry::getValue)
+                .filter(peer ->
+                        !stored.hasHistoryOf(peer) && !peer.provisional() && RelatedClusters.succeeds(stored, peer))
+                .toList();
+        Set<Long> running = old.stream().map(MemberReport::id).collect(Collectors.toSet());
+        // A quorum without a leader will soon have one.
+        Optional<MemberReport> writable = old.stream()
+                .filter(peer -> peer.serving()
+                        || peer.voters().stream()
+                                        .filter(voter -> running.contains(voter.id()))
+                                        .count()
+                                > peer.voters().size() / 2)
+                .findFirst();
+        if (writable.isEmpty()) {
+            return run;
+        }
+        return poll(
+                writable.get().members(),
+                "the cluster of the snapshot still runs at "
+                        + old.stream()
+                                .flatMap(peer -> peer.urls().stream())
+                                .distinct()
+                                .toList()
+                        + ". Stop those members. To run a copy beside them, restore it with other --initial-advertise-peer-urls");
+    }
+
+    private Poll poll(List<Member> listed, String reason) {
+        List<URI> contacts = new ArrayList<>(BootstrapFlags.urlsOf(ClusterPeers.union(stored.former(), listed)));
+        contacts.removeAll(stored.urls());
+        return Poll.of(contacts, reason);
+    }
+
+    @Override
+    public Duration pause(Duration electionTimeout) {
+        return electionTimeout;
+    }
+
+    @Override
+    public MemberReport describe(long now) {
+        return stored.toBuilder().members(List.of()).waitingProcess(process).build();
+    }
+
+    @Override
+    public void called(List<URI> urls, long now) {
+        // Once this member runs, RelatedClusters sees the callers.
+    }
+}

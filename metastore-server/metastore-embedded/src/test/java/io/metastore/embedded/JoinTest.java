@@ -110,6 +110,46 @@ class JoinTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void removedFounderWithoutDataFoundsNoSecondClusterAndCanJoin(boolean beganWithoutPorts) throws Exception {
+        if (beganWithoutPorts) {
+            MetaStore.inMemory(directory.resolve("a")).start().close();
+        }
+        try (MetaStore a = first().start();
+                MetaStore b = second(a.client()).start()) {
+            a.client().put("k", "v");
+            a.leave();
+
+            assertFails(
+                    MetaStore.inMemory(directory.resolve("empty")).cluster("a", Map.of("a", urlA)),
+                    "has belonged to the cluster");
+
+            try (MetaStore again = MetaStore.inMemory(directory.resolve("empty"))
+                    .join("a", urlA, b.client())
+                    .start()) {
+                assertThat(again.client().get("k")).isPresent();
+            }
+        }
+    }
+
+    @Test
+    void joinedMemberWithAutoReplacesItself() {
+        String auto = "--initial-cluster-state=auto";
+        URI urlC = Ports.freeUrl();
+        try (MetaStore a = first().flags(auto).start();
+                MetaStore b = second(a.client()).flags(auto).start()) {
+            b.client().put("k", "v");
+            MetaStore.inMemory().join("c", urlC, a.client()).flags(auto).start().close();
+
+            try (MetaStore c =
+                    MetaStore.inMemory().join("c", urlC, a.client()).flags(auto).start()) {
+                assertThat(c.client().get("k")).isPresent();
+                assertThat(c.client().admin().members()).hasSize(3);
+            }
+        }
+    }
+
     @Test
     void slowPeerOfAnotherClusterIsNotMistakenForAStoppedOne() throws Exception {
         try (MetaStore a = first().start();

@@ -3,6 +3,7 @@ package io.metastore.server.internal.member;
 import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
 
 import io.metastore.api.peer.MembersRequest;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
@@ -57,7 +58,7 @@ class RelatedClusters {
 
     private final BootstrapFlags flags;
     private final List<Member> former;
-    private final List<Member> founder;
+    private volatile List<Member> founder;
     private final Callers callers = new Callers(CALLER_MEMORY);
 
     /** The unlisted URLs that were polled, and have not shown a related member since. */
@@ -212,6 +213,7 @@ class RelatedClusters {
     }
 
     private List<URI> dueUnlisted(List<Member> listed, long now) {
+        founder = PeerUrlFile.followFounder(founder, listed);
         return suspects().stream()
                 .filter(suspect -> listed.stream().noneMatch(member -> BootstrapFlags.overlap(member, suspect)))
                 .flatMap(suspect -> PeerUrls.of(suspect).stream())

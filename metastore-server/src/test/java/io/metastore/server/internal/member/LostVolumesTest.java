@@ -3,6 +3,7 @@ package io.metastore.server.internal.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
@@ -43,9 +44,9 @@ class LostVolumesTest extends VolumeScenario {
 
         c.launch("new");
 
-        assertThatThrownBy(() -> a.started.get(60, TimeUnit.SECONDS))
-                .hasMessageContaining("--force-new-cluster")
-                .isInstanceOf(ExecutionException.class);
+        Eventually.await(LocalCluster.BOUND, () -> "a has met c", () -> !a.poll(MembersRequest.getDefaultInstance())
+                .getNoData());
+        assertThat(List.of(a, b, c)).noneMatch(node -> node.started.isDone());
     }
 
     @Test
@@ -77,7 +78,7 @@ class LostVolumesTest extends VolumeScenario {
         startAll("new");
         Path snapshot = saveSnapshot();
         initial = List.of(a);
-        restore(snapshot, a);
+        restore(snapshot, a.wipe());
         a.launch("new").awaitPlacement();
         b.put("on the old cluster");
         assertThat(a.started).isNotDone();

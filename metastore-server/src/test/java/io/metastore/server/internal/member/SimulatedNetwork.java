@@ -74,7 +74,11 @@ final class SimulatedNetwork {
         });
         for (URI url : poll.contacts()) {
             SimulatedPod target = resolveOn(caller, url);
-            if (target == null && caller.serves()) {
+            // With new, a removed sole founder listens only briefly, so it is called every second.
+            boolean founder = !caller.process.flags.automatic()
+                    && caller.volume.former.isEmpty()
+                    && BootstrapFlags.urlsOf(caller.volume.soleFounder).contains(url);
+            if (target == null && caller.serves() && !founder) {
                 unanswered.merge(caller + " to " + url, 1, Integer::sum);
             }
             if (isConnected(caller, target) && !isLost()) {

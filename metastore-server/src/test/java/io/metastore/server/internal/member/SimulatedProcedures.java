@@ -361,6 +361,7 @@ final class SimulatedProcedures {
             if (waitOf(pod).contains("etcdctl member update")) {
                 update(pod);
             } else if (exitOf(pod).contains("remove it and add it again")
+                    || exitOf(pod).contains("Remove that member if it is still listed")
                     || exitOf(pod).contains("add this member first")) {
                 world.require(pod.volume.log == null, pod, "exited with a false reason");
                 cluster.wipe(pod);

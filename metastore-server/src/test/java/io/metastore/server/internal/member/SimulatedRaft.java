@@ -4,6 +4,7 @@ import io.metastore.raft.Leadership;
 import io.metastore.raft.internal.storage.VoterMarks;
 import io.metastore.raft.internal.storage.VoterMarks.Position;
 import io.metastore.raft.internal.storage.VoterMarks.Report;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.replication.MembershipOrder;
 import io.metastore.server.internal.replication.cluster.ChangeRule;
@@ -170,6 +171,7 @@ final class SimulatedRaft {
                     .filter(member -> member.id()
                             == founders.computeIfAbsent(pod.volume.identity.clusterId(), cluster -> soleFounderOf(pod)))
                     .forEach(founder -> pod.volume.soleFounder = List.of(founder));
+            pod.volume.soleFounder = PeerUrlFile.followFounder(pod.volume.soleFounder, log.members());
             pod.process.replayed = true;
             pod.process.history.replicated();
             pod.process.displaced = pod.process.seat.isDisplacedIn(log.members());

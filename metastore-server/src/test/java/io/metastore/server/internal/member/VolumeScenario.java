@@ -186,7 +186,7 @@ abstract class VolumeScenario {
             return response.getJoinRefusal();
         }
 
-        private MembersResponse poll(MembersRequest request) throws Exception {
+        MembersResponse poll(MembersRequest request) throws Exception {
             return Eventually.answer(LocalCluster.BOUND, () -> PeerDiscovery.askAll(
                             new PeerDialer(PeerClientTls.load(TlsConfig.NONE)),
                             List.of(URI.create(peerUrl)),

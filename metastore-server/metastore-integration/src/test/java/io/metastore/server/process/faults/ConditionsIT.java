@@ -66,7 +66,10 @@ class ConditionsIT {
             return FaultStep.schedule(SEED, all.size(), all);
         }
         return FaultStep.inOrder(
-                SEED, condition == Condition.FSYNC_400MS ? List.of(FaultKind.KILL_LEADER) : LEADER_CHANGES);
+                SEED,
+                condition == Condition.FSYNC_400MS
+                        ? List.of(FaultKind.KILL_LEADER, FaultKind.OLDER_DIRECTORY)
+                        : LEADER_CHANGES);
     }
 
     @ParameterizedTest

@@ -144,6 +144,10 @@ final class FaultContext {
         return serving.get();
     }
 
+    void awaitMajorityServes(FaultStep step, Set<Integer> majority) {
+        awaitWrites(step, majority, Rule.MAJORITY_SERVES, () -> {});
+    }
+
     void awaitAllServe(FaultStep step) {
         awaitAllServe(step, () -> {});
     }

@@ -83,6 +83,9 @@ enum FaultKind {
     LIVE_SPILL_CORRUPTION,
     /** The Raft log directory is replaced with an older copy. */
     OLDER_LOG,
+
+    /** A member's whole directory is replaced with an older copy, and it starts beside the members that lag. */
+    OLDER_DIRECTORY,
     /** A member restarts with a default locale that has non-ASCII digits. */
     FOREIGN_LOCALE,
     UNREACHABLE_NOTIFY_SOCKET,
@@ -144,7 +147,7 @@ enum FaultKind {
     /** Whether a writable quorum remains, so that writes must continue during the fault. */
     boolean leavesMajority() {
         return switch (this) {
-            case KILL_ALL, ALL_ALONE, POWER_CUT_ALL, DISK_NEARLY_FULL, DISK_FULL -> false;
+            case KILL_ALL, OLDER_DIRECTORY, ALL_ALONE, POWER_CUT_ALL, DISK_NEARLY_FULL, DISK_FULL -> false;
             default -> true;
         };
     }

@@ -136,6 +136,7 @@ final class Nemesis {
             case LIVE_SPILL_CORRUPTION ->
                 onSeparateCluster(step, 1, separate -> valueFiles.corruptSpillFile(step, separate.member(0)));
             case OLDER_LOG -> restarts.olderLog(step, either);
+            case OLDER_DIRECTORY -> restarts.olderDirectory(step, either, minority(either + 1));
             case FOREIGN_LOCALE -> restarts.foreignLocale(step, leader);
             case UNREACHABLE_NOTIFY_SOCKET -> restarts.unreachableNotifySocket(step, either);
             case TRANSFER_LEADERSHIP -> maintenance.transferLeadership(step, follower);

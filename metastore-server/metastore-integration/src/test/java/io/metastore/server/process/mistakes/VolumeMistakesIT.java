@@ -158,7 +158,7 @@ class VolumeMistakesIT {
         List<ProcessMember> empty = order.subList(1, 3);
         last.kill();
         for (ProcessMember member : empty) {
-            shelve(member.inState("new"));
+            shelve(member.inState("new").runBy(program.withFlags("--membership-checks=false")));
         }
         empty.forEach(ProcessMember::launch);
         empty.forEach(ProcessMember::awaitReady);
@@ -171,7 +171,7 @@ class VolumeMistakesIT {
             assertThat(keysOf(member)).containsExactly("of the second history");
         }
         for (ProcessMember member : empty) {
-            shelve(member.inState("auto"));
+            shelve(member.inState("auto").runBy(program));
         }
         empty.forEach(ProcessMember::launch);
         force(last);

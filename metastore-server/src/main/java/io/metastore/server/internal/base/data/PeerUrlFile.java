@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -87,6 +88,22 @@ public final class PeerUrlFile {
     }
 
     /**
+     * Returns the founder with its URLs in these members, if they have it. It is forgotten once another member has its URL,
+     * because that server has started with other flags.
+     */
+    public static List<Member> followFounder(List<Member> founder, Collection<Member> members) {
+        return founder.stream()
+                .map(first -> members.stream()
+                        .filter(member -> member.id() == first.id())
+                        .findFirst()
+                        .orElse(first))
+                .filter(first -> members.stream()
+                        .noneMatch(member -> member.id() != first.id()
+                                && !Collections.disjoint(member.peerUrls(), first.peerUrls())))
+                .toList();
+    }
+
+    /**
      * Adds or replaces {@code members} and drops {@code removed}. Blocks for an fsync if that changes anything.
      *
      * @param nextFormer replaces the former members
@@ -107,6 +124,7 @@ public final class PeerUrlFile {
                 .filter(member -> identity.wasFoundedAloneBy(member.id()))
                 .forEach(founder -> soleFounder = List.of(founder));
         next.keySet().removeIf(id -> id != identity.memberId() && removed.contains(id));
+        soleFounder = followFounder(soleFounder, next.values());
         try {
             if (!next.equals(stored) || !nextFormer.equals(former) || nextIndex != index) {
                 write(next.values(), nextFormer, nextIndex);

@@ -5,6 +5,7 @@ import io.metastore.server.config.value.UrlEquivalence;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerUrls;

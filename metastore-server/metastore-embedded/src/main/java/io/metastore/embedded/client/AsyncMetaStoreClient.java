@@ -3,6 +3,7 @@ package io.metastore.embedded.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -73,6 +74,9 @@ public interface AsyncMetaStoreClient {
     CompletableFuture<Watch> watchChanges(String key, long fromRevision, Consumer<Change> listener);
 
     CompletableFuture<Watch> watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener);
+
+    CompletableFuture<Watch> watchPrefixRevisions(
+            String prefix, long fromRevision, Consumer<List<WatchEvent>> listener);
 
     CompletableFuture<Lease> grantLease(Duration ttl);
 

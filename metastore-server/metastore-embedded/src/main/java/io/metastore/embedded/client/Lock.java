@@ -5,7 +5,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * An acquired cluster-wide lock, compatible with {@code etcdctl lock}. It is not reentrant and not tied to a thread.
  *
- * <p>A paused or partitioned holder loses the lock when its lease expires. Protect writes with {@link #guard} or
+ * <p>A paused or partitioned holder loses the lock when its lease expires, and no distributed lock can make it notice in time.
+ * Protect writes with {@link #guard} or
  * {@link #fencingToken}.
  */
 public interface Lock extends AutoCloseable {

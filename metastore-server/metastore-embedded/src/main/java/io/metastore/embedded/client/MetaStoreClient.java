@@ -3,6 +3,7 @@ package io.metastore.embedded.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -128,12 +129,16 @@ public interface MetaStoreClient {
     /** Like {@link #watchPrefix(String, long, Consumer)}, and also fetches the previous version of each key. */
     Watch watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener);
 
+    /** Like {@link #watchPrefix(String, long, Consumer)}, with one call for all events of a revision, such as a transaction's. */
+    Watch watchPrefixRevisions(String prefix, long fromRevision, Consumer<List<WatchEvent>> listener);
+
     /** Creates a lease. It expires after {@code ttl} unless you call {@link Lease#keepAlive}. */
     Lease grantLease(Duration ttl);
 
     /**
-     * Waits for a lock. Waiters acquire it in order of arrival, and keep their place in a failover. The lock owns all keys
-     * under {@code name + "/"}.
+     * Waits for a lock. Waiters acquire it in order of arrival, and keep their place in a failover. Each has the key
+     * {@code name/leaseId}. Other keys below the name are ignored, unless they look like that: only hexadecimal digits and
+     * hyphens after the slash.
      *
      * @throws RejectedException if an outage outlasts the lock's {@linkplain #withLockTtl time to live}, or the timeout before
      *     the caller has joined the queue

@@ -14,6 +14,7 @@ import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -111,6 +112,12 @@ final class AsyncClient implements AsyncMetaStoreClient {
     @Override
     public CompletableFuture<Watch> watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
         return deliver(ResumingWatch.openChanges(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+    }
+
+    @Override
+    public CompletableFuture<Watch> watchPrefixRevisions(
+            String prefix, long fromRevision, Consumer<List<WatchEvent>> listener) {
+        return deliver(ResumingWatch.openRevisions(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override

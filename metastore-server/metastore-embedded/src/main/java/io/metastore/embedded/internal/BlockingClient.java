@@ -21,6 +21,7 @@ import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.internal.remote.Login;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
@@ -158,6 +159,11 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
     @Override
     public Watch watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
         return await(ResumingWatch.openChanges(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+    }
+
+    @Override
+    public Watch watchPrefixRevisions(String prefix, long fromRevision, Consumer<List<WatchEvent>> listener) {
+        return await(ResumingWatch.openRevisions(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override

@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import io.metastore.api.LockQueue;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Leadership;
@@ -86,8 +88,12 @@ final class Candidate implements Leadership, Futures.Releasable {
         RangeRequest oldest = byAge(rpc, prefix(name), RangeRequest.SortOrder.ASCEND)
                 .setLimit(1)
                 .build();
-        return rpc.call(KVGrpc.getRangeMethod(), oldest)
+        return waiters(rpc, oldest)
                 .thenApply(response -> rpc.namespace().first(response).map(KeyValue::value));
+    }
+
+    private static CompletableFuture<RangeResponse> waiters(Rpc rpc, RangeRequest query) {
+        return LockQueue.read(query, request -> rpc.call(KVGrpc.getRangeMethod(), request));
     }
 
     private static String prefix(String name) {
@@ -166,7 +172,7 @@ final class Candidate implements Leadership, Futures.Releasable {
                 .setMaxCreateRevision(createRevision)
                 .setLimit(2)
                 .build();
-        return rpc.call(KVGrpc.getRangeMethod(), selfAndPredecessor)
+        return waiters(rpc, selfAndPredecessor)
                 .thenCompose(queue -> {
                     if (queue.getKvsCount() == 0 || queue.getKvs(0).getCreateRevision() != createRevision) {
                         throw expired();

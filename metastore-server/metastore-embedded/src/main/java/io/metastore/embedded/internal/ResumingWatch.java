@@ -12,6 +12,8 @@ import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.internal.remote.Connectivity;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +54,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     private final Keys keys;
     private final boolean wantsPrevious;
     private final WatchCursor cursor;
-    private final Consumer<Event> listener;
+    private final Listener listener;
     private final Executor deliveries;
     private final Queue<Batch> batches = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
@@ -72,7 +74,18 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     private int proxyDenials;
     private long proxyDenialNanos;
 
-    private record Batch(List<Event> events, long bytes, long receivedNanos) {}
+    /** Whether the last revision that was queued lacks events. Confined to the multiplexer's executor. */
+    private boolean insideRevision;
+
+    private record Batch(List<Event> events, boolean endsRevision, long bytes, long receivedNanos) {}
+
+    /** Receives the events in order, on one thread at a time. */
+    private interface Listener {
+        void onEvent(Event event);
+
+        /** Reports that the revision of the last event has no more events. Only the last revision of a response gets this call. */
+        default void onRevisionEnd() {}
+    }
 
     /** Counts the bytes of the events that wait for the listeners of all watches. Thread-safe. */
     static final class QueuedEvents {
@@ -96,7 +109,7 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     }
 
     private ResumingWatch(
-            Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Executor threads, Consumer<Event> listener) {
+            Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Executor threads, Listener listener) {
         if (fromRevision < 0) {
             throw new IllegalArgumentException("the revision must not be negative: " + fromRevision);
         }
@@ -135,8 +148,13 @@ final class ResumingWatch implements Watch, Futures.Releasable {
                 event -> listener.accept(rpc.namespace().change(event)));
     }
 
+    static CompletableFuture<Watch> openRevisions(
+            Rpc rpc, Keys keys, long fromRevision, Consumer<List<WatchEvent>> listener) {
+        return open(rpc, keys, fromRevision, false, new WholeRevisions(rpc.namespace(), listener));
+    }
+
     private static CompletableFuture<Watch> open(
-            Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Consumer<Event> listener) {
+            Rpc rpc, Keys keys, long fromRevision, boolean wantsPrevious, Listener listener) {
         return new ResumingWatch(
                         rpc, keys, fromRevision, wantsPrevious, rpc.runtime().watchListeners(), listener)
                 .start();
@@ -257,8 +275,11 @@ final class ResumingWatch implements Watch, Futures.Releasable {
             return false;
         }
         List<Event> events = cursor.take(response);
-        if (!events.isEmpty() && !isClosed()) {
-            Batch batch = new Batch(events, response.getSerializedSize() + EVENT_BYTES * events.size(), now);
+        // After a broken stream, the response that completes a revision can consist of repeated events.
+        if ((!events.isEmpty() || insideRevision) && !isClosed()) {
+            insideRevision = cursor.isInsideRevision();
+            Batch batch =
+                    new Batch(events, !insideRevision, response.getSerializedSize() + EVENT_BYTES * events.size(), now);
             account(batch.bytes());
             batches.add(batch);
             deliveries.execute(this::deliverBatch);
@@ -275,15 +296,18 @@ final class ResumingWatch implements Watch, Futures.Releasable {
         Batch batch = batches.poll();
         if (batch != null) {
             queuedNanos = batch.receivedNanos();
-            batch.events().forEach(this::deliver);
+            batch.events().forEach(event -> deliver(() -> listener.onEvent(event)));
+            if (batch.endsRevision()) {
+                deliver(listener::onRevisionEnd);
+            }
             account(-batch.bytes());
         }
     }
 
-    private void deliver(Event event) {
+    private void deliver(Runnable call) {
         try {
             if (!lifetime.isDone()) {
-                listener.accept(event);
+                call.run();
             }
         } catch (Throwable thrown) {
             failNow(thrown);
@@ -338,5 +362,32 @@ final class ResumingWatch implements Watch, Futures.Releasable {
     @Override
     public void close() {
         lifetime.complete(null);
+    }
+
+    /** Collects the events of a revision, which can span responses and streams, and passes them on together. Not thread-safe. */
+    private static final class WholeRevisions implements Listener {
+        private final Namespace namespace;
+        private final Consumer<List<WatchEvent>> listener;
+        private List<WatchEvent> events = new ArrayList<>();
+
+        WholeRevisions(Namespace namespace, Consumer<List<WatchEvent>> listener) {
+            this.namespace = namespace;
+            this.listener = requireNonNull(listener, "listener");
+        }
+
+        @Override
+        public void onEvent(Event event) {
+            if (!events.isEmpty() && events.get(0).revision() != event.getKv().getModRevision()) {
+                onRevisionEnd();
+            }
+            events.add(namespace.event(event));
+        }
+
+        @Override
+        public void onRevisionEnd() {
+            List<WatchEvent> whole = events;
+            events = new ArrayList<>();
+            listener.accept(Collections.unmodifiableList(whole));
+        }
     }
 }

@@ -29,6 +29,11 @@ final class WatchCursor {
         this.seenRevision = clusterId == 0 ? 0 : next - 1;
     }
 
+    /** Whether only some events of revision {@link #next} were taken. */
+    boolean isInsideRevision() {
+        return taken > 0;
+    }
+
     long next() {
         return next;
     }

@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
  * Campaigns in an election, and again after every loss. Closing it resigns. {@link MetaStoreClient#withLockTtl} sets how long a
  * crashed leader blocks its successor.
  *
- * <p>A leader can be deposed before it notices. Protect its writes with {@link Leadership#guard} or
- * {@link Leadership#fencingToken}.
+ * <p>A latch that resigns keeps its lease until {@link Listener#onLost} has returned, so its successor starts only afterwards. If
+ * its client is closed first, the lease is left to expire.
+ *
+ * <p>A paused or partitioned leader is deposed when its lease expires, and no distributed system can make it notice in time.
+ * Protect its writes with {@link Leadership#guard} or {@link Leadership#fencingToken}.
  */
 public final class LeaderLatch extends Recipe {
     private static final long FAILED_LISTENER_PAUSE_MILLIS = 1000;
@@ -27,7 +30,7 @@ public final class LeaderLatch extends Recipe {
         /** If this throws, the latch resigns and campaigns again. Closing the leadership has the same effect. */
         void onElected(Leadership leadership);
 
-        /** Also called when the latch is closed. A successor then waits up to two seconds for this call. */
+        /** Also called when the latch is closed. A successor then waits until this call has returned. */
         default void onLost() {}
     }
 
@@ -35,7 +38,7 @@ public final class LeaderLatch extends Recipe {
     private final String election;
     private final String value;
     private final Listener listener;
-    private volatile @Nullable Leadership term;
+    private volatile @Nullable LatchTerm term;
     private volatile @Nullable CompletableFuture<Leadership> campaign;
 
     private LeaderLatch(MetaStoreClient client, String election, String value, Listener listener) {
@@ -60,7 +63,7 @@ public final class LeaderLatch extends Recipe {
 
     /** Returns the leadership while this latch holds it. Sends no request. */
     public Optional<Leadership> leadership() {
-        return Optional.ofNullable(term).filter(Leadership::isHeld);
+        return Optional.<Leadership>ofNullable(term).filter(Leadership::isHeld);
     }
 
     @Override
@@ -71,19 +74,30 @@ public final class LeaderLatch extends Recipe {
         CompletableFuture<Leadership> started = client.campaign(election, value);
         campaign = started;
         try (Leadership won = await(started)) {
-            term = won;
+            LatchTerm current = new LatchTerm(won, this);
+            term = current;
             try {
-                accepted = callListener(() -> listener.onElected(won));
+                accepted = callListener(() -> listener.onElected(current));
                 if (accepted) {
-                    await(won.whenLost());
+                    await(current.whenLost());
                 }
             } finally {
                 term = null;
                 callListener(listener::onLost);
+                current.markStopped();
             }
         }
         if (!accepted) {
             pause(FAILED_LISTENER_PAUSE_MILLIS);
+        }
+    }
+
+    /** Tells a listener that is still running to stop. The lease stays, because a successor would work beside it. */
+    @Override
+    void onSlowClose() {
+        LatchTerm current = term;
+        if (current != null) {
+            current.resign();
         }
     }
 

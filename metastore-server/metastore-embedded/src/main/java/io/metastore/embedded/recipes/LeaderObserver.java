@@ -2,6 +2,7 @@ package io.metastore.embedded.recipes;
 
 import static java.util.Objects.requireNonNull;
 
+import io.metastore.api.LockQueue;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.MetaStoreClient;
@@ -49,7 +50,12 @@ public final class LeaderObserver extends Recipe {
     @Override
     void runOnce() {
         List<KeyValue> candidates = new ArrayList<>();
-        long next = scan(client, prefix, candidates::add) + 1;
+        long next = scan(client, prefix, entry -> {
+                    if (isCandidate(entry.key())) {
+                        candidates.add(entry);
+                    }
+                })
+                + 1;
         Optional<KeyValue> oldest = candidates.stream().min(Comparator.comparingLong(KeyValue::createRevision));
         Optional<Leader> found = oldest.map(entry -> new Leader(entry.value(), entry.createRevision()));
         if (!reported || !found.equals(leader)) {
@@ -62,10 +68,16 @@ public final class LeaderObserver extends Recipe {
         // The watch has the keys of the scan, so the client notices if the cluster was replaced in between.
         awaitSignal(
                 client.watchPrefix(prefix, next, event -> {
-                    if (oldest.isEmpty() || oldest.get().key().equals(event.key())) {
+                    if (oldest.isEmpty()
+                            ? isCandidate(event.key())
+                            : oldest.get().key().equals(event.key())) {
                         changed.complete(event);
                     }
                 }),
                 changed);
+    }
+
+    private boolean isCandidate(String key) {
+        return LockQueue.isWaiterId(key.substring(prefix.length()));
     }
 }

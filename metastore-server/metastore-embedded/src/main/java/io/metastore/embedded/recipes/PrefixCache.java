@@ -12,15 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.TreeMap;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A local copy of the keys with a prefix, which must be UTF-8. Reads send no request, and are stale during an outage. The
- * changes of one transaction become visible one by one.
+ * A local copy of the keys with a prefix, which must be UTF-8. Reads send no request, and are stale during an outage. Each
+ * read sees the keys as they were at one revision, so never half of a transaction. Use {@link #entries} to read several keys together.
  *
- * <p>The listener receives a put for each initial key, and then each change after the cache has applied it. If the cache has
+ * <p>The listener receives a put for each initial key, and then each change after the cache has applied its whole revision. If the cache has
  * missed changes that are compacted, or the cluster was replaced, it lists the keys again and reports only the difference.
  * Deletions then carry the revision of the listing.
  */
@@ -28,7 +31,10 @@ public final class PrefixCache extends Recipe {
     private final AsyncMetaStoreClient client;
     private final String prefix;
     private final Consumer<WatchEvent> listener;
-    private volatile NavigableMap<String, KeyValue> entries = new ConcurrentSkipListMap<>();
+    private final ReadWriteLock lock = new ReentrantReadWriteLock();
+    /** A listing replaces the map. The lock guards its content. */
+    private volatile NavigableMap<String, KeyValue> entries = new TreeMap<>();
+
     private volatile @Nullable Watch following;
 
     private PrefixCache(MetaStoreClient client, String prefix, Consumer<WatchEvent> listener) {
@@ -52,12 +58,21 @@ public final class PrefixCache extends Recipe {
 
     /** Looks up a whole key, including the prefix. */
     public Optional<KeyValue> get(String key) {
-        return Optional.ofNullable(entries.get(key));
+        return read(() -> Optional.ofNullable(entries.get(key)));
     }
 
     /** Returns a copy of the entries, sorted by key. */
     public List<KeyValue> entries() {
-        return List.copyOf(entries.values());
+        return read(() -> List.copyOf(entries.values()));
+    }
+
+    private <T> T read(Supplier<T> reader) {
+        lock.readLock().lock();
+        try {
+            return reader.get();
+        } finally {
+            lock.readLock().unlock();
+        }
     }
 
     /** Returns false while the cache loads, is cut off from the cluster, catches up or is closed; see {@link Watch#isCurrent}. */
@@ -68,7 +83,7 @@ public final class PrefixCache extends Recipe {
 
     @Override
     void runOnce() {
-        NavigableMap<String, KeyValue> listed = new ConcurrentSkipListMap<>();
+        NavigableMap<String, KeyValue> listed = new TreeMap<>();
         long revision = scan(client, prefix, entry -> listed.put(entry.key(), entry));
         Map<String, KeyValue> before = entries;
         entries = listed;
@@ -80,16 +95,24 @@ public final class PrefixCache extends Recipe {
                 .filter(key -> !listed.containsKey(key))
                 .forEach(key -> report(new WatchEvent(key, revision, Optional.empty())));
         // A watch delivers nothing after it has failed, so its events never overlap the next listing.
-        try (Watch watch = await(client.watchPrefix(prefix, revision + 1, this::apply))) {
+        try (Watch watch = await(client.watchPrefixRevisions(prefix, revision + 1, this::apply))) {
             following = watch;
             markReady();
             await(watch.whenClosed());
         }
     }
 
-    private void apply(WatchEvent event) {
-        event.current().ifPresentOrElse(entry -> entries.put(event.key(), entry), () -> entries.remove(event.key()));
-        report(event);
+    private void apply(List<WatchEvent> revision) {
+        lock.writeLock().lock();
+        try {
+            for (WatchEvent event : revision) {
+                event.current()
+                        .ifPresentOrElse(entry -> entries.put(event.key(), entry), () -> entries.remove(event.key()));
+            }
+        } finally {
+            lock.writeLock().unlock();
+        }
+        revision.forEach(this::report);
     }
 
     private void report(WatchEvent event) {

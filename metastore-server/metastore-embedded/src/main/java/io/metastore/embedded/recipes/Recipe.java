@@ -42,8 +42,8 @@ public abstract sealed class Recipe implements AutoCloseable
     /** The pause after a configuration error. It is long because members rate-limit wrong passwords by address. */
     private static final long MISCONFIGURED_PAUSE_MILLIS = 5000;
 
-    /** How long closing lets a listener finish before it releases the lease anyway. */
-    private static final Duration LISTENER_GRACE = Duration.ofSeconds(2);
+    /** How long closing waits for a listener. */
+    static final Duration LISTENER_GRACE = Duration.ofSeconds(2);
 
     final RecipeThreads callbacks;
 
@@ -80,9 +80,9 @@ public abstract sealed class Recipe implements AutoCloseable
     }
 
     /**
-     * Stops the recipe and releases its lease and watch. A running listener delays the release by at most two seconds. If the
-     * cluster does not confirm the release within five more, the lease is left to expire. Idempotent, and safe on any thread,
-     * including a listener's or a shutdown hook. On the recipe's own thread it returns at once, and the release follows.
+     * Stops the recipe and releases its lease and watch. It waits up to two seconds for a running listener, and five more for
+     * the cluster to confirm the release; {@link #whenClosed} has no such limits. Idempotent, and safe on any thread, including a
+     * listener's or a shutdown hook. On the recipe's own thread it returns at once, and the release follows.
      */
     @Override
     public final void close() {
@@ -91,10 +91,10 @@ public abstract sealed class Recipe implements AutoCloseable
         if (pending != null) {
             pending.cancel(false);
         }
-        if (thread.equals(Thread.currentThread())) {
+        if (isOwnThread()) {
             callbacks.executeAfter(LISTENER_GRACE, () -> {
                 if (!closed.isDone()) {
-                    release();
+                    onSlowClose();
                 }
             });
         } else {
@@ -107,7 +107,7 @@ public abstract sealed class Recipe implements AutoCloseable
             return;
         }
         // The listener may never return, as when it calls System.exit and a shutdown hook closes the recipe.
-        CompletableFuture<Void> released = CompletableFuture.runAsync(this::release, callbacks)
+        CompletableFuture<Void> released = CompletableFuture.runAsync(this::onSlowClose, callbacks)
                 .thenCompose(done -> inListener ? CompletableFuture.completedFuture(null) : closed);
         if (!Futures.awaitQuietly(released, ClientRuntime.RELEASE_TIMEOUT)) {
             LOG.warn(
@@ -122,6 +122,15 @@ public abstract sealed class Recipe implements AutoCloseable
 
     /** Releases the recipe's lease. Must be idempotent, and safe while the recipe's thread runs a listener. */
     void release() {}
+
+    /** Runs on another thread if the recipe's thread has not stopped soon after {@link #close}. */
+    void onSlowClose() {
+        release();
+    }
+
+    final boolean isOwnThread() {
+        return thread.equals(Thread.currentThread());
+    }
 
     final void launch() {
         thread.setDaemon(true);

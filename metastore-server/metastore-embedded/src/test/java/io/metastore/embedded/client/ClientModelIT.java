@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.SecretScanner;
+import io.metastore.embedded.recipes.LeaderLatch;
 import io.metastore.embedded.recipes.PrefixCache;
 import java.io.IOException;
 import java.time.Duration;
@@ -14,6 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -22,17 +25,21 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Checks the watches, caches, write retries, leases and locks of one remote client against a model, while listeners stall,
+ * Checks the watches, caches, write retries, leases, locks and latches of one remote client against a model, while listeners stall,
  * connections break, members restart, history is compacted, and users and roles change. The seed fixes the choices, not the
  * timing. Options: {@code -Dseed}, {@code -Dmodel.seconds} and {@code -Dmodel.etcd=true}.
  */
 class ClientModelIT {
     private static final Duration TTL = Duration.ofSeconds(4);
+    /** Outlasts every fault, because a leader whose lease expires can overlap its successor. */
+    private static final Duration LATCH_TTL = Duration.ofMinutes(10);
+
     private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(2);
 
     private enum Fault {
@@ -55,6 +62,10 @@ class ClientModelIT {
     private final List<Lease> leases = new ArrayList<>();
     private final Queue<String> problems = new ConcurrentLinkedQueue<>();
     private final Map<String, Integer> counts = new ConcurrentSkipListMap<>();
+    private final AtomicInteger leaders = new AtomicInteger();
+    /** For each key space, the hash codes of the mod revisions that its caches have shown. */
+    private final Map<String, Set<Integer>> cachedStates = new ConcurrentHashMap<>();
+
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     @Test
@@ -67,6 +78,8 @@ class ClientModelIT {
             new AuthAdmin(cluster.members().get(0).url).enable();
             try (RemoteClient root = cluster.connect("root", false);
                     RemoteClient app = cluster.connect("app", true)) {
+                root.put("lock/settings", "");
+                root.put("latch/eu/1", "");
                 MetaStoreClient hurried = app.withTimeout(Duration.ofSeconds(1));
                 run(
                         new Random(seed),
@@ -75,7 +88,9 @@ class ClientModelIT {
                         random -> changeWatches(random, app),
                         random -> useLease(random, app, root),
                         random -> useLock(random, app),
-                        random -> useLock(random, app));
+                        random -> useLock(random, app),
+                        random -> useLatch(random, app),
+                        random -> useLatch(random, app));
                 leases.forEach(Lease::close);
                 awaitAgreement(root);
             } finally {
@@ -111,7 +126,8 @@ class ClientModelIT {
     }
 
     private boolean hasCheckedAllKinds() {
-        return history.committed > 1 && counts.keySet().containsAll(List.of("lease checks", "lock checks", "caches"));
+        return history.committed > 1
+                && counts.keySet().containsAll(List.of("lease checks", "lock checks", "latch checks", "caches"));
     }
 
     private Void repeat(Step step, Random random) throws Exception {
@@ -231,6 +247,34 @@ class ClientModelIT {
         }
     }
 
+    /** The lease of a latch that is closed lasts until its listener has stopped, so no successor can start before. */
+    private void useLatch(Random random, MetaStoreClient client) throws InterruptedException {
+        CountDownLatch elected = new CountDownLatch(1);
+        int stopMillis = random.nextBoolean() ? 2500 : 0;
+        LeaderLatch latch = LeaderLatch.start(client.withLockTtl(LATCH_TTL), "latch", "", new LeaderLatch.Listener() {
+            @Override
+            public void onElected(Leadership leadership) {
+                if (leaders.incrementAndGet() > 1) {
+                    problems.add("two leaders work at once");
+                }
+                elected.countDown();
+            }
+
+            @Override
+            public void onLost() {
+                pause(stopMillis);
+                leaders.decrementAndGet();
+                count("latch checks");
+            }
+        });
+        try (latch) {
+            while (stopped.getCount() > 0 && !elected.await(100, TimeUnit.MILLISECONDS)) {
+                assertThat(latch.whenClosed()).isNotDone();
+            }
+        }
+        latch.whenClosed().join();
+    }
+
     private static long ownerIn(TxnResult result) {
         return result.get("owner").map(owner -> Long.parseLong(owner.value())).orElse(0L);
     }
@@ -246,13 +290,19 @@ class ClientModelIT {
             Thread.sleep(200);
         }
         problems.addAll(found);
+        cachedStates.forEach((space, shown) -> {
+            if (!history.states(space).containsAll(shown)) {
+                problems.add("a cache of " + space + " showed a state that no revision has");
+            }
+        });
         counts.put("events", watches.stream().mapToInt(ModelWatch::eventCount).sum());
         counts.put("writes", history.startedWrites);
     }
 
     private Stream<String> problemsOf(List<ModelWatch> checked, MetaStoreClient root) {
-        Stream<String> leftovers = Stream.of("leases/", "lock/")
+        Stream<String> leftovers = Stream.of("leases/", "lock/", "latch/")
                 .flatMap(prefix -> root.scan(prefix).stream())
+                .filter(entry -> entry.leaseId() != 0)
                 .map(entry -> "the key " + entry.key() + " outlives its closed lease");
         return Stream.concat(
                 leftovers,
@@ -293,7 +343,11 @@ class ClientModelIT {
             count("caches");
             space = ModelHistory.SPACES.get(random.nextInt(ModelHistory.SPACES.size()));
             Runnable delay = listenerDelay(random);
+            CompletableFuture<PrefixCache> started = new CompletableFuture<>();
             recipe = PrefixCache.start(client, space, event -> {
+                cachedStates
+                        .computeIfAbsent(space, first -> ConcurrentHashMap.newKeySet())
+                        .add(modRevisionsIn(started.join()).hashCode());
                 Long before = newest.put(event.key(), event.revision());
                 if (before != null && before >= event.revision()) {
                     problems.add("a cache repeated an event or went back: " + event);
@@ -301,12 +355,18 @@ class ClientModelIT {
                 reported.compute(event.key(), (key, old) -> event.isDelete() ? null : event.revision());
                 delay.run();
             });
+            started.complete(recipe);
+        }
+
+        private static Map<String, Long> modRevisionsIn(PrefixCache cache) {
+            Map<String, Long> held = new HashMap<>();
+            cache.entries().forEach(entry -> held.put(entry.key(), entry.modRevision()));
+            return held;
         }
 
         Optional<String> problem() {
             Map<String, Long> wanted = history.modRevisions(space);
-            Map<String, Long> held = new HashMap<>();
-            recipe.entries().forEach(entry -> held.put(entry.key(), entry.modRevision()));
+            Map<String, Long> held = modRevisionsIn(recipe);
             return held.equals(wanted) && reported.equals(wanted) && recipe.isCurrent()
                     ? Optional.empty()
                     : Optional.of("cache %s: entries right %b, events right %b, current %b"

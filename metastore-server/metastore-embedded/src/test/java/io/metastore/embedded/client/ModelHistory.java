@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -104,5 +106,21 @@ final class ModelHistory {
         Map<String, Long> result = new HashMap<>();
         store.subMap(prefix, prefix + "~").forEach((key, event) -> result.put(key, event.revision()));
         return result;
+    }
+
+    /** Returns the hash code of {@link #modRevisions} after each revision. */
+    Set<Integer> states(String prefix) {
+        Map<String, Long> state = new HashMap<>();
+        Set<Integer> states = new HashSet<>();
+        long revision = 0;
+        for (Event event : events(0, key -> key.startsWith(prefix))) {
+            if (event.revision() != revision) {
+                states.add(state.hashCode());
+                revision = event.revision();
+            }
+            state.compute(event.key(), (key, old) -> event.value() == 0 ? null : event.revision());
+        }
+        states.add(state.hashCode());
+        return states;
     }
 }

@@ -33,6 +33,8 @@ abstract class RecipeContract {
     void latchCampaignsAgainAndTheObserverFollows() throws Exception {
         BlockingQueue<Leadership> terms = new LinkedBlockingQueue<>();
         BlockingQueue<Optional<Leader>> seen = new LinkedBlockingQueue<>();
+        client.put("job/shards", "not a candidate");
+        client.withLockTtl(TTL).campaign("job/eu", "leader of another election");
         try (LeaderObserver observer = LeaderObserver.start(client, "job", seen::add)) {
             assertThat(seen.take()).isEmpty();
             try (LeaderLatch latch = LeaderLatch.start(client, "job", "me", terms::add)) {

@@ -94,6 +94,8 @@ abstract class WatchContract {
             seen.add(event.key().replace("-", ""));
             restarted.join();
         });
+        CompletableFuture<Integer> revisionSize = new CompletableFuture<>();
+        client.watchPrefixRevisions("k", 0, revision -> revisionSize.complete(revision.size()));
         client.deletePrefix("k");
         await(() -> !seen.isEmpty());
 
@@ -102,6 +104,7 @@ abstract class WatchContract {
 
         await(() -> seen.size() >= names.size());
         assertThat(seen).isEqualTo(names);
+        assertThat(revisionSize.get()).isEqualTo(names.size());
     }
 
     @Test

@@ -38,7 +38,8 @@ class RecipeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void closeAdmitsASuccessorWhileAListenerBlocks(boolean blocksWhenElected, MetaStoreClient client) throws Exception {
+    void closeReturnsButAdmitsNoSuccessorWhileAListenerBlocks(boolean blocksWhenElected, MetaStoreClient client)
+            throws Exception {
         CompletableFuture<Void> never = new CompletableFuture<>();
         LeaderLatch latch = LeaderLatch.start(client.withLockTtl(TTL), "job", "me", new LeaderLatch.Listener() {
             @Override
@@ -57,27 +58,53 @@ class RecipeTest {
 
         CompletableFuture.runAsync(latch::close).get();
 
-        assertThat(client.leader("job")).isEmpty();
+        assertThat(client.leader("job")).contains("me");
         assertThat(latch.leadership()).isEmpty();
         never.complete(null);
         latch.whenClosed().get();
+        assertThat(client.leader("job")).isEmpty();
     }
 
     @Test
-    void closeInTheListenerResignsEvenIfItNeverReturns(MetaStoreClient client) throws Exception {
+    void closeInTheListenerEndsItsTerm(MetaStoreClient client) throws Exception {
         CompletableFuture<LeaderLatch> latch = new CompletableFuture<>();
         CompletableFuture<Boolean> heldAfterClose = new CompletableFuture<>();
-        CompletableFuture<Void> never = new CompletableFuture<>();
         latch.complete(LeaderLatch.start(client.withLockTtl(TTL), "job", "me", leadership -> {
             latch.join().close();
             heldAfterClose.complete(leadership.isHeld());
-            never.join();
+            leadership.whenLost().join();
         }));
         assertThat(heldAfterClose.get())
                 .as("onLost gets its chance before a successor")
                 .isTrue();
         await(() -> client.leader("job").isEmpty());
-        never.complete(null);
+    }
+
+    @Test
+    void closingTheLeadershipRevokesItsLeaseAfterOnLost(MetaStoreClient client) throws Exception {
+        CompletableFuture<Leadership> term = new CompletableFuture<>();
+        CompletableFuture<Boolean> guardedInOnLost = new CompletableFuture<>();
+        try (LeaderLatch latch = LeaderLatch.start(client.withLockTtl(TTL), "job", "me", new LeaderLatch.Listener() {
+            @Override
+            public void onElected(Leadership leadership) {
+                term.complete(leadership);
+            }
+
+            @Override
+            public void onLost() {
+                guardedInOnLost.complete(
+                        client.commit(Txn.when(term.join().guard()).then(Op.put("last", "")))
+                                .succeeded());
+            }
+        })) {
+            term.get().close();
+
+            assertThat(term.get().isHeld()).isFalse();
+            assertThat(guardedInOnLost.get()).isTrue();
+            await(() -> latch.leadership().isPresent());
+            assertThat(latch.leadership().orElseThrow().fencingToken())
+                    .isGreaterThan(term.get().fencingToken());
+        }
     }
 
     @Test

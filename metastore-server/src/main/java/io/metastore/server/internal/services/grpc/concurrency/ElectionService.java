@@ -94,7 +94,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         }
         return proclaim(self, leader, leader.getLease(), value)
                 .<Void>thenApply(proclaimed -> null)
-                .exceptionallyCompose(failure -> self.cleanUp(keyOf(leader).sharedWithdrawal(), failure));
+                .exceptionallyCompose(failure -> self.cleanUp(keyOf(leader)::withdrawShared, failure));
     }
 
     /**
@@ -105,7 +105,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         QueueKey own = keyOf(leader);
         return waiter.awaitTurn(own)
                 .exceptionallyCompose(failure -> waiter.hasEnded()
-                        ? self.cleanUp(own.withdrawal(), failure)
+                        ? self.cleanUp(own::withdraw, failure)
                         : CompletableFuture.failedFuture(failure))
                 .thenAccept(found -> {
                     if (!own.isIn(found)) {
@@ -150,7 +150,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> client) {
         LocalClient.ofCaller(member)
-                .range(LockWaiter.first(request.getName()))
+                .waiters(LockWaiter.first(request.getName()))
                 .thenApply(found -> {
                     if (found.getKvsCount() == 0) {
                         throw EtcdError.ELECTION_NO_LEADER.exception();

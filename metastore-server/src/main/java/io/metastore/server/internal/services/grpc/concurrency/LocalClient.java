@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.metastore.api.LockQueue;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.DeleteRangeResponse;
@@ -32,6 +33,7 @@ import io.metastore.server.internal.services.grpc.interceptor.CallTracer;
 import io.metastore.server.internal.services.grpc.interceptor.RequesterHeader;
 import io.metastore.storage.lease.Lease;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Makes in-process calls on a client's behalf, with the client's credentials and all the usual
@@ -50,11 +52,9 @@ final class LocalClient {
     private final Channel detached;
     private final Channel channel;
 
-    private LocalClient(Channel detached, Requester client) {
-        Metadata origin = new Metadata();
-        RequesterHeader.put(origin, client);
+    private LocalClient(Channel detached, Channel channel) {
         this.detached = detached;
-        this.channel = ClientInterceptors.intercept(detached, MetadataUtils.newAttachHeadersInterceptor(origin));
+        this.channel = channel;
     }
 
     /**
@@ -64,9 +64,11 @@ final class LocalClient {
         Metadata headers = Credentials.current().forwarded();
         AuditInterceptor.tellOrigin(headers);
         CallTracer.propagate(headers);
+        Channel detached = ClientInterceptors.intercept(member, MetadataUtils.newAttachHeadersInterceptor(headers));
+        Metadata origin = new Metadata();
+        RequesterHeader.put(origin, Requester.current());
         return new LocalClient(
-                ClientInterceptors.intercept(member, MetadataUtils.newAttachHeadersInterceptor(headers)),
-                Requester.current());
+                detached, ClientInterceptors.intercept(detached, MetadataUtils.newAttachHeadersInterceptor(origin)));
     }
 
     CompletableFuture<TxnResponse> txn(TxnRequest request) {
@@ -75,6 +77,11 @@ final class LocalClient {
 
     CompletableFuture<RangeResponse> range(RangeRequest request) {
         return call(KVGrpc.getRangeMethod(), request);
+    }
+
+    /** Like {@link #range}, but skips the keys that are not those of waiters. */
+    CompletableFuture<RangeResponse> waiters(RangeRequest request) {
+        return LockQueue.read(request, this::range);
     }
 
     CompletableFuture<DeleteRangeResponse> delete(ByteString key) {
@@ -86,8 +93,8 @@ final class LocalClient {
     /**
      * Commits the cleanup of a call that has failed, and then fails with the cause.
      */
-    <T> CompletableFuture<T> cleanUp(TxnRequest cleanup, Throwable cause) {
-        return call(detached, KVGrpc.getTxnMethod(), cleanup)
+    <T> CompletableFuture<T> cleanUp(Function<LocalClient, CompletableFuture<Void>> cleanup, Throwable cause) {
+        return cleanup.apply(new LocalClient(detached, detached))
                 .handle((gone, alsoFailed) -> null)
                 .thenCompose(done -> CompletableFuture.failedFuture(cause));
     }
@@ -131,10 +138,6 @@ final class LocalClient {
     }
 
     private <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
-        return call(channel, method, request);
-    }
-
-    private static <Q, R> CompletableFuture<R> call(Channel channel, MethodDescriptor<Q, R> method, Q request) {
         CompletableFuture<R> result = new CompletableFuture<>();
         StreamObserver<R> observer = new StreamObserver<>() {
             @Override

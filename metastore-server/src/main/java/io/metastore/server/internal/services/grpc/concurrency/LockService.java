@@ -81,7 +81,7 @@ public final class LockService extends LockGrpc.LockImplBase {
 
     private static CompletableFuture<LockResponse> await(LocalClient self, LockWaiter waiter, QueueKey own) {
         return waiter.awaitTurn(own)
-                .exceptionallyCompose(failure -> self.cleanUp(own.withdrawal(), failure))
+                .exceptionallyCompose(failure -> self.cleanUp(own::withdraw, failure))
                 .thenApply(found -> {
                     if (!own.isIn(found)) {
                         throw EtcdError.MUTEX_SESSION_EXPIRED.exception();

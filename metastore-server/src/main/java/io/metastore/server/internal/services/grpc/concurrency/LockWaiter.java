@@ -63,6 +63,13 @@ final class LockWaiter {
         return one(prefix(name), SortOrder.ASCEND).build();
     }
 
+    /** The request that reads the key before the one that was created at this revision. */
+    static RangeRequest predecessor(ByteString name, long createRevision) {
+        return one(prefix(name), SortOrder.DESCEND)
+                .setMaxCreateRevision(createRevision - 1)
+                .build();
+    }
+
     private static RangeRequest.Builder one(ByteString prefix, SortOrder order) {
         return RangeRequest.newBuilder()
                 .setKey(prefix)
@@ -79,28 +86,25 @@ final class LockWaiter {
 
     /** Waits for all predecessors, and then reads the key, which may have been deleted meanwhile. Fails when cancelled. */
     CompletableFuture<RangeResponse> awaitTurn(QueueKey own) {
-        return await(own.createRevision() - 1)
+        return await(predecessor(own.name(), own.createRevision()))
                 .thenCompose(turn -> member.range(own.read()))
                 .thenCompose(found -> cancelled
                         ? CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException())
                         : CompletableFuture.completedFuture(found));
     }
 
-    /** Completes when no key is left that was created at this revision or before. */
-    private CompletableFuture<Void> await(long newestBefore) {
-        return member.range(one(prefix, SortOrder.DESCEND)
-                        .setMaxCreateRevision(newestBefore)
-                        .build())
-                .thenCompose(before -> {
-                    if (cancelled) {
-                        return CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
-                    }
-                    if (before.getKvsCount() == 0) {
-                        return CompletableFuture.completedFuture(null);
-                    }
-                    return deleted(before.getKvs(0).getKey(), before.getHeader().getRevision())
-                            .thenCompose(gone -> await(newestBefore));
-                });
+    /** Completes when the request finds no waiter. */
+    private CompletableFuture<Void> await(RangeRequest earlier) {
+        return member.waiters(earlier).thenCompose(before -> {
+            if (cancelled) {
+                return CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
+            }
+            if (before.getKvsCount() == 0) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return deleted(before.getKvs(0).getKey(), before.getHeader().getRevision())
+                    .thenCompose(gone -> await(earlier));
+        });
     }
 
     private CompletableFuture<Void> deleted(ByteString key, long fromRevision) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.metastore.api.LockQueue;
 import io.metastore.api.rpc.Event;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.LeaderResponse;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * One Election.Observe stream (etcd: client/v3/concurrency/election.go, observe).
  *
  * <pre>
- * ASKING for the leader -> none: EXPECTING the first put under the prefix -> FOLLOWING the leader's key
+ * ASKING for the leader -> none: EXPECTING the first put of a candidate -> FOLLOWING the leader's key
  *                       -> found: FOLLOWING
  * FOLLOWING -> the key is deleted: ASKING
  * any state -> failure or cancellation: closed
@@ -59,7 +60,7 @@ final class ObserveStream {
     }
 
     private void readLeader() {
-        member.range(LockWaiter.first(name))
+        member.waiters(LockWaiter.first(name))
                 .whenComplete((found, failure) -> syncContext.execute(() -> {
                     if (failure != null) {
                         end();
@@ -84,12 +85,12 @@ final class ObserveStream {
     }
 
     /**
-     * Ignores deletes. The header has the revision of the put, even if the response includes later
+     * Ignores deletes and other keys below the name. The header has the revision of the put, even if the response includes later
      * events.
      */
     private void expected(WatchResponse response) {
         for (Event event : response.getEventsList()) {
-            if (event.getType() == Event.EventType.PUT) {
+            if (event.getType() == Event.EventType.PUT && LockQueue.isWaiter(LockWaiter.prefix(name), event.getKv())) {
                 closeWatch();
                 follow(
                         response.getHeader().toBuilder()

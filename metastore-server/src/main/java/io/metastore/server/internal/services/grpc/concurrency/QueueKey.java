@@ -2,17 +2,18 @@ package io.metastore.server.internal.services.grpc.concurrency;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.Compare;
-import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A waiter's key in the queue of a lock or election. Calls with the same name and lease share it, so a client's retry can
  * be granted while another member still removes the key for the call that timed out. The retry therefore rewrites the key
- * once, and a removal spares a rewritten key at the head of the queue ({@link #withdrawal}).
+ * once, and a removal spares a rewritten key at the head of the queue ({@link #withdraw}).
  */
 record QueueKey(ByteString name, ByteString key, long createRevision) {
 
@@ -31,41 +32,29 @@ record QueueKey(ByteString name, ByteString key, long createRevision) {
     }
 
     /** Deletes the key, unless it was created again, or another call may hold the lock with it. */
-    TxnRequest withdrawal() {
-        return ifStillCreated(nested(TxnRequest.newBuilder()
-                .addCompare(neverRewritten(key))
-                .addSuccess(delete())
-                .addFailure(deleteUnlessHead())));
+    CompletableFuture<Void> withdraw(LocalClient member) {
+        return deleteIf(member, neverRewritten(key));
     }
 
-    /** The withdrawal of a call that found the key, and could not rewrite it. */
-    TxnRequest sharedWithdrawal() {
-        return ifStillCreated(deleteUnlessHead());
+    /** The withdrawal of a call that found the key, and could not rewrite it. It deletes the key only behind another waiter. */
+    CompletableFuture<Void> withdrawShared(LocalClient member) {
+        return member.waiters(LockWaiter.predecessor(name, createRevision)).thenCompose(before -> {
+            if (before.getKvsCount() == 0) {
+                return CompletableFuture.completedFuture(null);
+            }
+            KeyValue predecessor = before.getKvs(0);
+            return deleteIf(member, LocalClient.created(predecessor.getKey(), predecessor.getCreateRevision()));
+        });
     }
 
-    private TxnRequest ifStillCreated(RequestOp operation) {
-        return TxnRequest.newBuilder()
-                .addCompare(LocalClient.created(key, createRevision))
-                .addSuccess(operation)
-                .build();
-    }
-
-    private RequestOp deleteUnlessHead() {
-        ByteString prefix = LockWaiter.prefix(name);
-        Compare isHead = Compare.newBuilder()
-                .setKey(prefix)
-                .setRangeEnd(LockWaiter.endOf(prefix))
-                .setTarget(Compare.CompareTarget.CREATE)
-                .setResult(Compare.CompareResult.GREATER)
-                .setCreateRevision(createRevision - 1)
-                .build();
-        return nested(TxnRequest.newBuilder().addCompare(isHead).addFailure(delete()));
-    }
-
-    private RequestOp delete() {
-        return RequestOp.newBuilder()
-                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
-                .build();
+    /** Repeats at most once for each predecessor, because none is ever added. */
+    private CompletableFuture<Void> deleteIf(LocalClient member, Compare condition) {
+        return member.txn(TxnRequest.newBuilder()
+                        .addCompare(condition)
+                        .addSuccess(nested(LocalClient.deleteIfCreatedAt(key, createRevision).toBuilder()))
+                        .build())
+                .thenCompose(result ->
+                        result.getSucceeded() ? CompletableFuture.completedFuture(null) : withdrawShared(member));
     }
 
     private static RequestOp nested(TxnRequest.Builder txn) {

@@ -140,20 +140,25 @@ class ElectionServiceTest {
     }
 
     @Test
-    void lateCleanupSparesTheKeyOfARepeatedCampaign() {
+    void lateCleanupSparesTheKeyOfARepeatedCampaign() throws Exception {
+        var unused = election.campaign(candidate("e/nested", 0xa2, "older"));
         LeaderKey first = election.campaign(candidate("e", 0xa1, "v")).getLeader();
         assertThat(election.campaign(candidate("e", 0xa1, "v")).getLeader()).isEqualTo(first);
 
-        var unused = kv.txn(new QueueKey(first.getName(), first.getKey(), first.getRev()).withdrawal());
+        new QueueKey(first.getName(), first.getKey(), first.getRev())
+                .withdraw(LocalClient.ofCaller(member.channel()))
+                .get();
 
         assertThat(election.leader(named("e")).getKv().getKey()).isEqualTo(first.getKey());
     }
 
     @Test
-    void repeatedCampaignThatFailsLeavesTheLeaderInPlace() {
+    void repeatedCampaignThatFailsLeavesTheLeaderInPlace() throws Exception {
         LeaderKey first = election.campaign(candidate("e", 0xa1, "v")).getLeader();
 
-        var unused = kv.txn(new QueueKey(first.getName(), first.getKey(), first.getRev()).sharedWithdrawal());
+        new QueueKey(first.getName(), first.getKey(), first.getRev())
+                .withdrawShared(LocalClient.ofCaller(member.channel()))
+                .get();
 
         assertThat(election.leader(named("e")).getKv().getKey()).isEqualTo(first.getKey());
     }
@@ -249,6 +254,33 @@ class ElectionServiceTest {
         observer.expect("e/a3", "3", third);
 
         assertThat(observer.seen).isEmpty();
+        observer.cancel();
+    }
+
+    /** The other keys fill several pages, and sort before, between and after the candidates. */
+    @Test
+    void otherKeysBelowTheNameAreNoCandidates() throws Exception {
+        Observer observer = new Observer("e");
+        for (int i = 0; i < 600; i++) {
+            for (String key : new String[] {"e/0/" + i, "e/a1x" + i}) {
+                var unused =
+                        kv.put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).build());
+            }
+        }
+        var unused = election.campaign(candidate("e/eu", 0xa3, "nested"));
+        assertThatThrownBy(() -> election.leader(named("e"))).hasMessageContaining(EtcdError.ELECTION_NO_LEADER.text());
+
+        LeaderKey first = election.campaign(candidate("e", 0xa2, "1")).getLeader();
+        observer.expect("e/a2", "1", first.getRev());
+        unused = election.campaign(candidate("e/us", 0xa3, "nested"));
+        ListenableFuture<CampaignResponse> second = waiting(candidate("e", 0xa1, "2"));
+        assertThat(election.leader(named("e")).getKv().getValue()).isEqualTo(copyFromUtf8("1"));
+        assertThat(second).isNotDone();
+
+        var resigned =
+                election.resign(ResignRequest.newBuilder().setLeader(first).build());
+        assertThat(second.get().getLeader().getKey()).isEqualTo(copyFromUtf8("e/a1"));
+        observer.expect("e/a1", "2", resigned.getHeader().getRevision());
         observer.cancel();
     }
 

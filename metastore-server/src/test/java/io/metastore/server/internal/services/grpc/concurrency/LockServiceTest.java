@@ -111,7 +111,9 @@ class LockServiceTest {
 
     @ParameterizedTest(name = "repeated: {0}, head of the queue: {1}")
     @CsvSource({"false, false, 0", "false, true, 0", "true, false, 0", "true, true, 1"})
-    void lateCleanupSparesOnlyAKeyThatARepeatedCallMayHold(boolean repeated, boolean head, int keysLeft) {
+    void lateCleanupSparesOnlyAKeyThatARepeatedCallMayHold(boolean repeated, boolean head, int keysLeft)
+            throws Exception {
+        var nested = lock.lock(request("l/nested", 0xa3));
         ByteString holder = lock.lock(request("l", 0xa1)).getKey();
         var unused = waiting("l", 0xa2);
         if (repeated) {
@@ -125,9 +127,9 @@ class LockServiceTest {
             unlock(holder);
         }
 
-        assertThat(kv.txn(new QueueKey(copyFromUtf8("l"), copyFromUtf8("l/a2"), base + 2).withdrawal())
-                        .getSucceeded())
-                .isTrue();
+        new QueueKey(copyFromUtf8("l"), copyFromUtf8("l/a2"), nested.getHeader().getRevision() + 2)
+                .withdraw(LocalClient.ofCaller(member.channel()))
+                .get();
 
         assertThat(range("l/a2").getKvsCount()).isEqualTo(keysLeft);
     }

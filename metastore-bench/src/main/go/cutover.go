@@ -110,7 +110,7 @@ func (c *cutover) promoteAndSwitch() error {
 	emit("writes-per-s", writerCount*settleWrites/time.Since(start).Seconds())
 
 	start = time.Now()
-	if err := c.standbyCommand(&c.promotion, "promote", "--fence"); err != nil {
+	if err := c.standbyCommand(&c.promotion, "promote"); err != nil {
 		return err
 	}
 	c.proxy.switchTo(c.standby.members)
@@ -134,7 +134,7 @@ func (c *cutover) checkAndKillSource() error {
 	if _, err := do(c.sourceClient, clientv3.OpPut("late", "")); !errors.Is(err, rpctypes.ErrCorrupt) {
 		return errors.Join(errors.New("the fence did not reject a put"), err)
 	}
-	response, err := do(c.sourceClient, clientv3.OpGet("revision"))
+	response, err := do(c.sourceClient, clientv3.OpGet("revision", clientv3.WithRev(c.promotion.SourceRevision)))
 	if err != nil {
 		return err
 	}

@@ -123,6 +123,7 @@ public enum EtcdError {
     STANDBY(Code.FAILED_PRECONDITION, "metastore: cluster is a read-only standby"),
     STANDBY_NOT_SEEDED(Code.UNAVAILABLE, "metastore: standby has no complete copy of its source yet"),
     STANDBY_BEHIND(Code.UNAVAILABLE, "metastore: standby cannot reach the current revision of its source"),
+    FENCED(Code.UNAVAILABLE, "metastore: cluster is fenced by a standby that takes over"),
 
     // Startup errors. Clients never see these.
 

@@ -31,6 +31,7 @@ class EtcdErrorTest {
             STANDBY | FAILED_PRECONDITION | metastore: cluster is a read-only standby
             STANDBY_NOT_SEEDED | UNAVAILABLE | metastore: standby has no complete copy of its source yet
             STANDBY_BEHIND | UNAVAILABLE | metastore: standby cannot reach the current revision of its source
+            FENCED | UNAVAILABLE | metastore: cluster is fenced by a standby that takes over
             # Lease
             LEASE_NOT_FOUND | NOT_FOUND | etcdserver: requested lease not found
             LEASE_EXIST | FAILED_PRECONDITION | etcdserver: lease already exists

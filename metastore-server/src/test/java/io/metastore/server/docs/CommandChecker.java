@@ -8,7 +8,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.internal.features.backup.SnapshotCommand;
 import io.metastore.server.internal.features.backup.continuous.BackupCommand;
 import io.metastore.server.internal.features.diagnostics.stats.StatsCommand;
-import io.metastore.server.internal.features.standby.StandbyCommand;
+import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.internal.process.cli.OfflineCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

@@ -12,7 +12,7 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.features.backup.SnapshotCommand;
 import io.metastore.server.internal.features.backup.continuous.BackupCommand;
 import io.metastore.server.internal.features.diagnostics.stats.StatsCommand;
-import io.metastore.server.internal.features.standby.StandbyCommand;
+import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.internal.process.cli.OfflineCommand;
 import io.metastore.server.internal.services.http.RawHttp;
 import java.io.ByteArrayOutputStream;

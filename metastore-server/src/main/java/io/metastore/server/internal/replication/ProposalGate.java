@@ -2,6 +2,7 @@ package io.metastore.server.internal.replication;
 
 import com.google.common.annotations.VisibleForTesting;
 import io.grpc.Status;
+import io.metastore.api.EtcdError;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.state.Command;
@@ -12,7 +13,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps out of the log every command that some member could not read or hold. Thread-safe. */
+/** Keeps out of the log every command that some member could not read or hold, and the auth changes of a fenced source. Thread-safe. */
 public final class ProposalGate {
     /** A command adds its caller to a request, and a standby adds smaller records to a large one. */
     private static final int COMMAND_OVERHEAD_BYTES = 256 << 10;
@@ -41,19 +42,27 @@ public final class ProposalGate {
                     bytes,
                     maxBytes));
         }
-        return refusalByLevel(command);
+        return refusalByState(command);
     }
 
     /** Checks a forwarded entry on the leader. Its sender may lag behind. */
     @Nullable
     Status refusal(EntryCommands entry) {
         for (Command command : entry.commands()) {
-            Status refusal = command instanceof Command.PublishMember ? refusalToJoin(entry) : refusalByLevel(command);
+            Status refusal = command instanceof Command.PublishMember ? refusalToJoin(entry) : refusalByState(command);
             if (refusal != null) {
                 return refusal;
             }
         }
         return null;
+    }
+
+    /** The fence's alarm rejects other writes when they are applied. The standby would lack an auth change. */
+    private @Nullable Status refusalByState(Command command) {
+        Command plain = command instanceof Command.Asked asked ? asked.command() : command;
+        return plain instanceof Command.ChangeAuth && FenceStatus.of(state).isSuperseded()
+                ? EtcdError.FENCED.status()
+                : refusalByLevel(command);
     }
 
     private @Nullable Status refusalByLevel(Command command) {

@@ -1,7 +1,10 @@
 package io.metastore.server.internal.replication;
 
+import io.metastore.api.EtcdError;
 import io.metastore.raft.ReadBarrier;
+import io.metastore.storage.state.StateMachine;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReadGate {
     private final ReadBarrier barrier;
     private final @Nullable Upstream upstream;
+    private final BooleanSupplier superseded;
 
     /** Another cluster that acknowledges the writes, while this one is its standby. */
     public interface Upstream {
@@ -19,17 +23,25 @@ public final class ReadGate {
     }
 
     public ReadGate(ReadBarrier barrier) {
-        this(barrier, null);
+        this(barrier, null, () -> false);
     }
 
-    private ReadGate(ReadBarrier barrier, @Nullable Upstream upstream) {
+    private ReadGate(ReadBarrier barrier, @Nullable Upstream upstream, BooleanSupplier superseded) {
+        this.superseded = superseded;
         this.barrier = barrier;
         this.upstream = upstream;
     }
 
-    /** A gate that first waits for the upstream cluster. */
-    public ReadGate after(Upstream other) {
-        return new ReadGate(barrier, other);
+    /** A gate for keys, which another cluster writes while this one is its standby or its fenced source. */
+    public ReadGate forKeys(Upstream other, StateMachine state) {
+        return new ReadGate(barrier, other, () -> FenceStatus.of(state).isSuperseded());
+    }
+
+    /** Fails a linearizable read of the latest revision on a fenced source. Call it after the read has passed the gate. */
+    public void requireLatest() {
+        if (superseded.getAsBoolean()) {
+            throw EtcdError.FENCED.exception();
+        }
     }
 
     /** Whether a read can skip {@link #linearizable} because this member is the leader and sole voter. */

@@ -9,7 +9,7 @@ import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.internal.remote.CallException;
-import io.metastore.server.internal.replication.corruption.FenceStatus;
+import io.metastore.server.internal.replication.FenceStatus;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,9 +20,9 @@ import java.util.Set;
  * Stops the source's writes with a CORRUPT alarm, which also stops lease expiry and survives restarts. Not thread-safe.
  *
  * <p>The alarm's member ID is the standby's ID with random low bits. The next leader therefore recognizes an
- * earlier fence, but a deposed leader cannot lift a later one. A completed promotion adds a second alarm, the seal, which no
+ * earlier fence, but a deposed leader cannot lift a later one. A completed promotion adds another alarm, the seal, which no
  * standby lifts: an older copy of the standby's data would take the first for that of an interrupted promotion.
- * A MetaStore source recognizes both in {@link FenceStatus}.
+ * A MetaStore source recognizes them in {@link FenceStatus}.
  */
 final class Fence {
     private final long id;
@@ -70,46 +70,74 @@ final class Fence {
                 throw new StandbyException(found + ": it is corrupt, or another standby has taken over");
             }
             if (fences) {
-                throw new StandbyException(found + ": resolve it, or stop the writers and promote without --fence");
+                throw new StandbyException(found + ": resolve it, or stop the writers and promote with --fence=false");
             }
         }
     }
 
     void raise(Source source) {
-        raised.add(id);
+        raise(source, id);
+    }
+
+    /** Makes a MetaStore source also refuse linearizable reads, renewals and auth changes. */
+    void close(Source source) {
+        raise(source, FenceStatus.twinOf(id));
+    }
+
+    private void raise(Source source, long alarm) {
+        raised.add(alarm);
         unacknowledged = true;
-        change(source, AlarmAction.ACTIVATE, id);
+        change(source, AlarmAction.ACTIVATE, alarm);
         unacknowledged = false;
     }
 
-    /** Proves that the source rejects writes, with one that cannot have an effect: no lease has the ID 0. */
     void requireEffective(Source source) {
         requireNoOtherAlarm(source, true);
+        if (!rejectsWrites(source)) {
+            throw new StandbyException(
+                    "the source accepts writes despite the fence: disarm it, stop the writers and promote with --fence=false");
+        }
+    }
+
+    /** Tries a write that cannot have an effect: no lease has the ID 0. */
+    static boolean rejectsWrites(Source source) {
         try {
             source.call(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.getDefaultInstance());
+            return false;
         } catch (CallException refusal) {
-            if (refusal.error() == EtcdError.CORRUPT) {
-                return;
-            }
-            if (refusal.error() != EtcdError.LEASE_NOT_FOUND) {
+            if (refusal.error() != EtcdError.CORRUPT && refusal.error() != EtcdError.LEASE_NOT_FOUND) {
                 throw refusal;
             }
+            return refusal.error() == EtcdError.CORRUPT;
         }
-        throw new StandbyException(
-                "the source accepts writes despite the fence: disarm it, stop the writers and promote without --fence");
+    }
+
+    /** Adopts the fences of earlier attempts, and returns whether the source has the seal. */
+    boolean hasSeal(Source source) {
+        return inspect(source).stream().anyMatch(alarm -> alarm.getMemberID() == sealId);
+    }
+
+    /** Fences a source that accepts writes. etcd acts only on its first CORRUPT alarm, so the ineffective ones go first. */
+    void restore(Source source) {
+        lift(source);
+        change(source, AlarmAction.DEACTIVATE, sealId);
+        raise(source);
+        seal(source);
     }
 
     void seal(Source source) {
         change(source, AlarmAction.ACTIVATE, sealId);
     }
 
-    /** Completes a committed promotion. Returns false if the operator has lifted the fence. */
+    /** Completes a committed promotion, and repairs a fence that lacks an alarm. Returns false if none is left. */
     boolean sealIfRaised(Source source) {
-        boolean sealed = inspect(source).stream().anyMatch(alarm -> alarm.getMemberID() == sealId);
-        if (!sealed && mayBeRaised()) {
+        boolean sealed = hasSeal(source);
+        if (sealed && !mayBeRaised()) {
+            raise(source);
+        } else if (!sealed && mayBeRaised()) {
             seal(source);
         }
-        return sealed || mayBeRaised();
+        return mayBeRaised();
     }
 
     void lift(Source source) {

@@ -1,11 +1,11 @@
 package io.metastore.server.internal.features.standby;
 
 import com.google.common.collect.Comparators;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.ResponseHeader;
-import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
@@ -19,8 +19,6 @@ import org.slf4j.LoggerFactory;
 /** A member's remaining contact with the source after a promotion. */
 final class FormerSource {
     private static final Logger LOG = LoggerFactory.getLogger(FormerSource.class);
-    private static final Duration MIN_PAUSE = Duration.ofMillis(100);
-    private static final Duration MAX_PAUSE = Duration.ofSeconds(5);
     private static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(30);
 
     /** Lets the clients move before both clusters hash. */
@@ -59,20 +57,24 @@ final class FormerSource {
         return running ? RUNNING : "";
     }
 
-    /** Throws {@link StandbyException} when the member stops. */
+    /** Can block until the member stops, and then throw {@link StandbyException}. */
     void run(boolean promotedBeforeStart) {
-        if (state.standby().getPromotionBump() > 0) {
-            reportReturn();
-        } else {
-            if (!promotedBeforeStart) {
+        Thread keeper =
+                probe.threads().newThread(new FenceKeeper(replica, connections, lifetime, promotedBeforeStart)::run);
+        if (FenceKeeper.isWanted(state.standby())) {
+            keeper.start();
+        }
+        try {
+            if (state.standby().getPromotionBump() > 0) {
+                reportReturn();
+            } else if (!promotedBeforeStart) {
                 verifyFinalRevision();
-                lifetime.sleep(Standby.PROMOTION_GRACE);
             }
-            sealFence();
+        } finally {
+            Uninterruptibles.joinUninterruptibly(keeper);
         }
     }
 
-    /** Does not fence the source: after a failover drill, it is still the cluster that the clients use. */
     private void reportReturn() {
         while (true) {
             try {
@@ -108,30 +110,6 @@ final class FormerSource {
         StandbyState promoted = state.standby();
         return header.getRevision() >= promoted.getPromotedRevision() + promoted.getPromotionBump()
                 && state.members().members().stream().anyMatch(member -> member.id() == header.getMemberId());
-    }
-
-    /** Every member tries this, because the promoting leader may have crashed before its seal. */
-    private void sealFence() {
-        if (!state.standby().getFenced()) {
-            return;
-        }
-        Backoff backoff = new Backoff(MIN_PAUSE, MAX_PAUSE);
-        while (true) {
-            try (Source source = connections.get()) {
-                new Fence(state.standby().getId()).sealIfRaised(source);
-                return;
-            } catch (RuntimeException failed) {
-                if (backoff.isReset()) {
-                    LOG.warn(
-                            "cannot check the fence on the former source; remove --standby-of if it is gone error={}",
-                            failed.getMessage());
-                }
-                if (failed instanceof StandbyException known && known.kind() == StandbyException.Kind.OTHER_CLUSTER) {
-                    return;
-                }
-            }
-            lifetime.sleep(backoff.next());
-        }
     }
 
     /** Hashes the revisions that arrived between the last comparison and the fence. */

@@ -26,6 +26,7 @@ final class Promoter {
     private final StateMachine state;
 
     private final Lag lag;
+    private final String endpoints;
     private final String undo;
     private final SourceSearch search;
     private final @Nullable SourceProbe probe;
@@ -37,7 +38,8 @@ final class Promoter {
         this.state = replica.state();
         this.probe = probe;
         this.lag = lag;
-        this.undo = "etcdctl --endpoints=" + (source.isEmpty() ? "<source>" : source) + " alarm disarm";
+        this.endpoints = "--endpoints=" + (source.isEmpty() ? "<source>" : source);
+        this.undo = "etcdctl " + endpoints + " alarm disarm";
     }
 
     /** Reports a failure in the response. The loop is null without {@code --standby-of}. */
@@ -93,6 +95,7 @@ final class Promoter {
         }
         StandbyStep step = StandbyStep.newBuilder()
                 .setForcePromotion(request.getForceBump())
+                .setSequence(request.getFenceOnReturn() ? FenceKeeper.FENCE_ON_RETURN : 0)
                 .setSyncedMillis(lag.syncedMillis())
                 .build();
         long behind = lag.sourceRevision() - state.store().currentRevision();
@@ -126,7 +129,8 @@ final class Promoter {
         if (probe != null) {
             StandbyException failure = failureOfRead(probe, scope);
             if (failure == null) {
-                throw refusal("is running: " + (state.standby().getStopReason().isEmpty() ? "use --fence" : "stop it"));
+                throw refusal(
+                        "is running: " + (state.standby().getStopReason().isEmpty() ? "omit --force" : "stop it"));
             }
             if (failure.isAccessDenied()) {
                 throw refusal("is running (" + failure.reason() + "): correct the credentials");
@@ -229,10 +233,14 @@ final class Promoter {
         }
         if (now.getFenced()) {
             return response.addNotes(
-                            "Move all clients now and stop the source: it rejects writes, but still serves stale reads and renews leases.")
-                    .addNotes("A fenced etcd 3.4 or 3.5 also accepts auth changes without the root role.")
+                            "Move all clients now and stop the source. A fenced etcd still serves stale reads, renews leases and accepts auth changes.")
                     .addNotes(
-                            "To undo the fence, first stop this cluster for good, which gives up its writes: " + undo);
+                            "To undo the fence, first stop this cluster for good, which gives up its writes. Then run metastore standby unfence "
+                                    + endpoints + ", or for etcd: " + undo);
+        }
+        if (FenceKeeper.isWanted(now)) {
+            return response.addNotes(
+                    "If the source returns and this cluster then takes a put, it fences the source. Keep --standby-of for that.");
         }
         return response.addNotes("The source is not fenced. Make sure that no client uses it again.");
     }

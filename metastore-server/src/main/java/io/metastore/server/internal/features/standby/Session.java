@@ -271,8 +271,7 @@ final class Session {
 
     private void liftAbandonedFence() {
         Fence fence = new Fence(state.standby().getId());
-        fence.inspect(source);
-        if (fence.mayBeRaised()) {
+        if (!fence.hasSeal(source) && fence.mayBeRaised()) {
             // Proves that no later leader raised these alarms, and that their promotions can no longer commit.
             log.commit(StandbyStep.newBuilder());
             fence.lift(source);

@@ -18,6 +18,7 @@ import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.api.standby.StandbyStatusRequest;
+import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.internal.remote.CallException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,6 +76,18 @@ final class SourceInfo {
                 throw failure;
             }
             return true;
+        }
+    }
+
+    /** The default instance for etcd. */
+    static StandbyStatusResponse standbyStatus(Source source) {
+        try {
+            return source.call(StandbyGrpc.getStatusMethod(), StandbyStatusRequest.getDefaultInstance());
+        } catch (CallException failure) {
+            if (!failure.isForeign()) {
+                throw failure;
+            }
+            return StandbyStatusResponse.getDefaultInstance();
         }
     }
 

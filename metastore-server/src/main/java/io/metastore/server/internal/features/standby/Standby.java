@@ -44,7 +44,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
     private static final Duration MAX_PROMOTION_TIMEOUT = Duration.ofDays(1);
 
     /** Extra time for a timed-out promotion to unblock the source's writes (see {@link Fence}) and respond. */
-    static final Duration PROMOTION_GRACE = Duration.ofSeconds(30);
+    public static final Duration PROMOTION_GRACE = Duration.ofSeconds(30);
 
     private static final int BEGIN_ATTEMPTS = 5;
 

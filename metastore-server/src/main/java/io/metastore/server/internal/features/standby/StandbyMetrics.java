@@ -72,7 +72,7 @@ public final class StandbyMetrics {
         return status.getState() == State.PROMOTED && !status.getError().isEmpty();
     }
 
-    static long lagRevisions(StandbyStatusResponse status) {
+    public static long lagRevisions(StandbyStatusResponse status) {
         return Math.max(0, status.getSourceRevision() - status.getRevision());
     }
 }

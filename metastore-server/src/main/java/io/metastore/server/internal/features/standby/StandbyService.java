@@ -6,14 +6,18 @@ import io.metastore.api.standby.PromoteResponse;
 import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.api.standby.StandbyStatusRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.api.standby.UnfenceRequest;
+import io.metastore.api.standby.UnfenceResponse;
 import io.metastore.server.internal.services.grpc.wire.UnaryResponse;
 
 /** The gRPC service metastore.standby.Standby. */
 public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     private final Standby standby;
+    private final Unfencer unfencer;
 
-    public StandbyService(Standby standby) {
+    public StandbyService(Standby standby, Unfencer unfencer) {
         this.standby = standby;
+        this.unfencer = unfencer;
     }
 
     @Override
@@ -29,6 +33,14 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     @Override
     public void promote(PromoteRequest request, StreamObserver<PromoteResponse> client) {
         var unused = standby.promote(request)
+                .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    }
+
+    @Override
+    public void unfence(UnfenceRequest request, StreamObserver<UnfenceResponse> client) {
+        var unused = unfencer.lift()
+                .thenApply(
+                        lifted -> UnfenceResponse.newBuilder().setLifted(lifted).build())
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 }

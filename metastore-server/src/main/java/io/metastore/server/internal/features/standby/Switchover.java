@@ -108,8 +108,9 @@ final class Switchover {
         try (Source source = loop.connect(loop.lifetime().within(SEAL_TIMEOUT, "sealing the fence"))) {
             fence.seal(source);
         } catch (RuntimeException failure) {
-            notes.add("The fence could not be sealed (" + failure.getMessage()
-                    + "), so an older copy of this standby would lift it. Repeat the command.");
+            notes.add(
+                    "The fence could not be sealed (" + failure.getMessage()
+                            + "). This cluster keeps trying. Until then, a disarm or an older copy of this standby would lift it.");
         }
     }
 
@@ -194,6 +195,7 @@ final class Switchover {
     }
 
     private void takeOver(Session session, Source unlimited) {
+        boolean etcd = SourceInfo.isEtcd(unlimited);
         long start = System.nanoTime();
         fence.inspect(unlimited);
         session.log.commit(StandbyStep.newBuilder()); // without a quorum, leave the source alone
@@ -222,6 +224,9 @@ final class Switchover {
             throw new StandbyException(
                     "the standby and its source have different numbers of keys at revision " + revision);
         }
+        if (fence.mayBeRaised() && !etcd) {
+            fence.close(source);
+        }
         if (!session.auth.isCurrent(source)) {
             throw new StandbyException("the source's users or roles changed during the promotion; try again");
         }
@@ -246,7 +251,7 @@ final class Switchover {
 
     private StandbyException stillWritten() {
         return new StandbyException("the source still takes writes"
-                + (fences ? "" : ", or its leases are expiring: stop its clients, or use --fence"));
+                + (fences ? "" : ", or its leases are expiring: stop its clients, or omit --fence=false"));
     }
 
     /** Lifts the fence unless a promotion may have happened, and describes the result. */

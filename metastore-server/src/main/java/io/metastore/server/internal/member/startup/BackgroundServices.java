@@ -92,7 +92,7 @@ record BackgroundServices(
                 new LeaseKeeper.Settings(config.electionTimeout(), config.leaseCheckpoints())));
         replica.applier().onLeadership(leadership -> keeper.leadershipChanged());
         keeper.start(threads.factory("lease"));
-        LeaderLeases leases = new LeaderLeases(keeper, raft, replica.leader(), config.requestTimeout());
+        LeaderLeases leases = new LeaderLeases(keeper, replica, config.requestTimeout());
         VoterStatus voter = new VoterStatus(replica);
         threads.repeat(MEMBERSHIP_INTERVAL, voter::tick);
         LeadershipTransfer handover =

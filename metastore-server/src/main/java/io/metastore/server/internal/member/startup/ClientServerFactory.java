@@ -18,15 +18,18 @@ import io.metastore.server.internal.features.diagnostics.sampling.Traffic;
 import io.metastore.server.internal.features.standby.SeedGuard;
 import io.metastore.server.internal.features.standby.Standby;
 import io.metastore.server.internal.features.standby.StandbyService;
+import io.metastore.server.internal.features.standby.Unfencer;
 import io.metastore.server.internal.member.metrics.MemberMetrics;
 import io.metastore.server.internal.member.metrics.MemoryMetrics;
 import io.metastore.server.internal.net.admission.Admission;
 import io.metastore.server.internal.net.transport.FileDescriptorQuota;
 import io.metastore.server.internal.net.transport.NetworkBuffers;
+import io.metastore.server.internal.replication.FenceStatus;
 import io.metastore.server.internal.replication.LeaderOutlook;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.Rollback;
+import io.metastore.server.internal.replication.corruption.FenceLog;
 import io.metastore.server.internal.services.grpc.GrpcServer;
 import io.metastore.server.internal.services.grpc.Services;
 import io.metastore.server.internal.services.grpc.concurrency.WaitingCalls;
@@ -129,7 +132,10 @@ final class ClientServerFactory {
                         config,
                         replica,
                         gate,
-                        new Services.Extensions(List.of(new StandbyService(standby)), new SeedGuard(state), standby),
+                        new Services.Extensions(
+                                List.of(new StandbyService(standby, new Unfencer(replica, auth.access()))),
+                                new SeedGuard(state),
+                                standby),
                         new Services.Pools(
                                 lanes.shortReads(),
                                 lanes.largeReads(),
@@ -179,7 +185,7 @@ final class ClientServerFactory {
                 gate,
                 background.voter()::votes,
                 urgentReaders.newClient(),
-                () -> Standby.isIncomplete(state) ? Optional.of(EtcdError.STANDBY_NOT_SEEDED) : Optional.empty());
+                () -> refusalToRead(state));
         bindMetrics(hub, health);
         GrpcServer.Front front = new HttpFrontFactory(
                         config,
@@ -250,6 +256,13 @@ final class ClientServerFactory {
         return learner::get;
     }
 
+    private static Optional<EtcdError> refusalToRead(StateMachine state) {
+        if (Standby.isIncomplete(state)) {
+            return Optional.of(EtcdError.STANDBY_NOT_SEEDED);
+        }
+        return FenceStatus.of(state).isSuperseded() ? Optional.of(EtcdError.FENCED) : Optional.empty();
+    }
+
     private WatchService startWatches(
             WatchHub hub, ResponseHeaders headers, BooleanSupplier learner, LeaderMonitor leader) {
         WatchService watches = closer.register(new WatchService(new WatchService.Parts(
@@ -270,6 +283,8 @@ final class ClientServerFactory {
                 Services.maxMessageBytes(config),
                 account,
                 auth.auditor())));
+        threads.repeat(
+                FenceLog.INTERVAL, () -> watches.setFenced(FenceStatus.of(replica.state()) == FenceStatus.SEALED));
         replica.state().auth().addListener(new AuthListener() {
             @Override
             public void published(AuthState state) {

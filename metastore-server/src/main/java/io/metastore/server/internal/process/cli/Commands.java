@@ -14,7 +14,7 @@ import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.server.internal.features.backup.SnapshotCommand;
 import io.metastore.server.internal.features.backup.continuous.BackupCommand;
 import io.metastore.server.internal.features.diagnostics.stats.StatsCommand;
-import io.metastore.server.internal.features.standby.StandbyCommand;
+import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.internal.process.logging.Fatal;
 import io.metastore.server.internal.process.logging.LogSetup;
 import java.io.IOException;

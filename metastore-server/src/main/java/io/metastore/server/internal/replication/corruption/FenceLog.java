@@ -1,5 +1,6 @@
 package io.metastore.server.internal.replication.corruption;
 
+import io.metastore.server.internal.replication.FenceStatus;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
 import org.slf4j.Logger;

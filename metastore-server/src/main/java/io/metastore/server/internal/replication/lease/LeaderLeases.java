@@ -1,12 +1,16 @@
 package io.metastore.server.internal.replication.lease;
 
+import io.metastore.api.EtcdError;
 import io.metastore.api.peer.LeaseQuery;
 import io.metastore.api.peer.LeaseTimes;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.internal.net.peer.PeerMethod;
 import io.metastore.server.internal.net.peer.PeerMethod.Codec;
+import io.metastore.server.internal.replication.FenceStatus;
 import io.metastore.server.internal.replication.LeaderCalls;
 import io.metastore.server.internal.replication.ReadGate;
+import io.metastore.server.internal.replication.Replica;
+import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -23,14 +27,27 @@ public final class LeaderLeases implements LeaseAuthority {
     /**
      * @param timeout the request timeout
      */
-    public LeaderLeases(LeaseKeeper keeper, RaftNode raft, LeaderCalls leader, Duration timeout) {
-        this.raft = raft;
+    public LeaderLeases(LeaseKeeper keeper, Replica replica, Duration timeout) {
+        this.raft = replica.raft();
         this.timeout = timeout;
-        renewals = leader.register(new PeerMethod<>("LeaseRenew", QUERY, TIMES), query -> keeper.renew(query.getId())
-                .thenApply(ttl -> encode(new LeaseTime(ttl, 0))));
-        queries = leader.register(
-                new PeerMethod<>("LeaseTimeToLive", QUERY, TIMES),
-                query -> keeper.timeToLive(query.getId()).thenApply(LeaderLeases::encode));
+        StateMachine state = replica.state();
+        renewals = replica.leader()
+                .register(
+                        new PeerMethod<>("LeaseRenew", QUERY, TIMES),
+                        query -> renewAsLeader(keeper, state, query.getId()));
+        // The standby queries leases until it is promoted.
+        queries = replica.leader()
+                .register(new PeerMethod<>("LeaseTimeToLive", QUERY, TIMES), query -> keeper.timeToLive(query.getId())
+                        .thenApply(time -> encodeUnless(FenceStatus.of(state) == FenceStatus.SEALED, time)));
+    }
+
+    /** Until a fence is sealed, a refused renewal still extends the lease, so that it survives an aborted promotion. */
+    private static CompletableFuture<LeaseTimes> renewAsLeader(LeaseKeeper keeper, StateMachine state, long id) {
+        if (FenceStatus.of(state) == FenceStatus.SEALED) {
+            return CompletableFuture.failedFuture(EtcdError.FENCED.exception());
+        }
+        return keeper.renew(id)
+                .thenApply(ttl -> encodeUnless(FenceStatus.of(state).isSuperseded(), new LeaseTime(ttl, 0)));
     }
 
     @Override
@@ -50,7 +67,10 @@ public final class LeaderLeases implements LeaseAuthority {
                 .thenApply(times -> new LeaseTime(times.getTtlSeconds(), times.getGrantedSeconds()));
     }
 
-    private static LeaseTimes encode(LeaseTime time) {
+    private static LeaseTimes encodeUnless(boolean fenced, LeaseTime time) {
+        if (fenced) {
+            throw EtcdError.FENCED.exception();
+        }
         return LeaseTimes.newBuilder()
                 .setTtlSeconds(time.ttlSeconds())
                 .setGrantedSeconds(time.grantedSeconds())

@@ -241,7 +241,7 @@ public final class Services {
                 new TransactionTurns(parts.replica(), config.requestTimeout())::take);
         UnaryCalls calls =
                 new UnaryCalls(checks, requests, budget, observers.calls(), observers.slow(), observers.audit());
-        ReadGate keys = parts.gate().after(parts.extensions().upstream());
+        ReadGate keys = parts.gate().forKeys(parts.extensions().upstream(), state);
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
                 keys,

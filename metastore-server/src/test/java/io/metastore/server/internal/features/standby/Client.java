@@ -39,6 +39,7 @@ import io.metastore.internal.remote.FailoverRouter;
 import io.metastore.internal.remote.Invoker;
 import io.metastore.internal.remote.Login;
 import io.metastore.internal.remote.SnapshotDownload;
+import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.process.Eventually;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.process.FreePorts;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -37,8 +38,7 @@ class StandbyOptionsTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"--fence --force", "--bump-revision=5", "--force --bump-revision=0", "--timeout=soon", "-w yaml"
-            })
+            strings = {"--fence=maybe", "--bump-revision=5", "--force --bump-revision=0", "--timeout=soon", "-w yaml"})
     void rejectsInvalidPromotionsBeforeConnecting(String options) {
         PrintStream out = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
         String line = "promote --endpoints=127.0.0.1:" + FreePorts.next() + " " + options;

@@ -110,10 +110,11 @@ class StandbyTest {
         assertThat(ours.commandAs("reader:secret", "promote", "--force").text()).contains("permission denied");
         assertThat(ours.command("promote", "--force").text()).contains("the source is running");
 
-        assertThat(ours.command("promote", "--fence", "-w", "json").text())
-                .contains("\"revision\":22,", "\"fenced\":true");
+        List<Object> digest = theirs.digest(directory);
+        assertThat(ours.command("promote", "-w", "json").text()).contains("\"revision\":22,", "\"fenced\":true");
 
-        assertThat(ours.digest(directory)).isEqualTo(theirs.digest(directory));
+        assertThat(ours.digest(directory)).isEqualTo(digest);
+        assertThat(theirs.commandAs("reader:secret", "unfence").text()).contains("permission denied");
         assertThat(renew(lease)).isEqualTo(500);
         assertThat(ours.command("promote", "--force").text()).startsWith("Already promoted at revision 22");
         standby.kill(0);
@@ -139,12 +140,13 @@ class StandbyTest {
     @Test
     void withoutAFenceItRefusesWhileTheSourceTakesWrites() {
         follow();
-        CompletableFuture<Client.Output> refused =
-                CompletableFuture.supplyAsync(() -> ours.command("promote"), task -> new Thread(task).start());
+        CompletableFuture<Client.Output> refused = CompletableFuture.supplyAsync(
+                () -> ours.command("promote", "--fence=false"), task -> new Thread(task).start());
         Eventually.await(Client.BOUND, () -> "a result", () -> theirs.put("a", "2") > 0 && refused.isDone());
         assertThat(refused.join().text()).contains("still takes writes");
 
-        assertThat(ours.command("promote").text()).contains("Promoted at revision " + theirs.revision(), "not fenced");
+        assertThat(ours.command("promote", "--fence=false").text())
+                .contains("Promoted at revision " + theirs.revision(), "not fenced");
         assertThat(theirs.alarms()).isEmpty();
     }
 
@@ -177,9 +179,10 @@ class StandbyTest {
         assertThat(ours.command("promote", "--fence").exitCode()).isZero();
         standby.close();
         standby.flags.put(Flag.DATA_DIR, directory.resolve("copy").toString());
-        follow();
+        standby.start();
 
-        assertPromotionFails("--fence", "another standby has taken over");
+        ours.await(status -> status.getError().contains(EtcdError.FENCED.text()));
+        assertThat(theirs.alarms()).hasSize(3);
         assertThatThrownBy(() -> theirs.put("b", "1")).hasMessage(EtcdError.CORRUPT.text());
     }
 
@@ -209,8 +212,8 @@ class StandbyTest {
         follow();
         assertThat(ours.command("promote", "--fence").exitCode()).isZero();
         standby.close();
-        theirs.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, ~standbyId());
-        assertThat(theirs.alarms()).hasSize(1);
+        assertThat(theirs.command("unfence").exitCode()).isZero();
+        theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, standbyId());
         source.close();
         standby.start();
         source.start();
@@ -563,11 +566,11 @@ class StandbyTest {
         assertThat(ours.command("promote", "--fence").exitCode()).isZero();
         assertThat(ours.command("promote", "--fence").text()).contains("Already promoted", "Move all clients");
 
-        theirs.disarm();
+        standby.close();
+        assertThat(theirs.command("unfence").exitCode()).isZero();
+        standby.start();
         assertPromotionFails("--fence", "the fence on the source was lifted");
         theirs.put("b", "1");
-        standby.close();
-        standby.start();
         assertPromotionFails("--fence", "the source is now at revision 3");
 
         standby.close();

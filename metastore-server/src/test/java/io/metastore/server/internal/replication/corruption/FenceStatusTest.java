@@ -11,6 +11,7 @@ import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
+import io.metastore.server.internal.replication.FenceStatus;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
@@ -81,6 +82,9 @@ class FenceStatusTest {
         alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, STANDBY);
         alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, 77);
         assertThat(FenceStatus.of(state)).isEqualTo(FenceStatus.RAISED);
+
+        alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, FenceStatus.twinOf(ATTEMPT));
+        assertThat(FenceStatus.of(state)).isEqualTo(FenceStatus.CLOSED);
 
         alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, ~STANDBY);
         assertThat(FenceStatus.of(state)).isEqualTo(FenceStatus.SEALED);

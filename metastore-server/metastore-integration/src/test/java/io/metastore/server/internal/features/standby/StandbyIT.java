@@ -2,11 +2,17 @@ package io.metastore.server.internal.features.standby;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.grpc.Channel;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmMember;
+import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeRequest;
 import io.metastore.internal.remote.CallException;
+import io.metastore.server.MemberControl;
 import io.metastore.server.config.Flag;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
@@ -117,7 +123,7 @@ class StandbyIT {
             }
             assertThat(ours.status().getSeeds()).isGreaterThan(1);
             Eventually.answer(Client.BOUND, () -> assertThat(digests(standby)).isSubsetOf(digests(source)));
-            promoteUnderLoad(source, theirs, ours);
+            promoteUnderLoad(source, standby, theirs, ours);
         }
     }
 
@@ -132,7 +138,7 @@ class StandbyIT {
         return digests;
     }
 
-    private static void promoteUnderLoad(Members source, Client theirs, Client ours) throws Exception {
+    private static void promoteUnderLoad(Members source, Members standby, Client theirs, Client ours) throws Exception {
         AtomicLong acknowledged = new AtomicLong();
         FutureTask<Boolean> writer = new FutureTask<>(() -> Eventually.holds(Client.BOUND, () -> {
             try {
@@ -143,12 +149,28 @@ class StandbyIT {
             }
         }));
         new Thread(writer).start();
+        boolean etcd = !(source instanceof EmbeddedMembers);
+        FutureTask<Throwable> staleRead = new FutureTask<>(() -> {
+            Eventually.answer(Client.BOUND, () -> ours.put("first", "1"));
+            Channel member = new MemberControl(((EmbeddedMembers) source).server(0)).directChannel();
+            return catchThrowable(() -> KVGrpc.newBlockingStub(member)
+                    .range(RangeRequest.newBuilder()
+                            .setKey(Client.bytes("first"))
+                            .build()));
+        });
+        if (!etcd) {
+            new Thread(staleRead).start();
+        }
         theirs.put(Client.putOf("expires", "1").setLease(theirs.grant(RandomLoad.SHORT_TTL)));
 
         // An election on a loaded machine can interrupt a promotion.
         Eventually.answer(
-                Client.BOUND,
-                () -> assertThat(ours.command("promote", "--fence").text()).contains("To undo the fence"));
+                Client.BOUND, () -> assertThat(ours.command("promote").text()).contains("To undo the fence"));
+        if (!etcd) {
+            assertThat(staleRead.get())
+                    .as("a read on the source after a write on the standby")
+                    .hasMessageContaining(EtcdError.FENCED.text());
+        }
 
         assertThat(writer.get()).as("the source rejects writes").isTrue();
         long last = ours.status().getSourceRevision();
@@ -162,10 +184,35 @@ class StandbyIT {
         try (Client restarted = new Client(source.urls().subList(0, 1))) {
             Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> restarted.put("late", "1"))
                     .hasMessage(EtcdError.CORRUPT.text()));
-            assertThat(restarted.revision()).as("the fence also stops expiry").isEqualTo(last);
+            assertThat(restarted.all(true).getHeader().getRevision())
+                    .as("the fence also stops expiry")
+                    .isEqualTo(last);
+
+            // In etcd 3.4, a change of NOSPACE lifts the fence but leaves its alarms.
+            restarted.alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE, 1);
+            restarted.alarm(AlarmAction.DEACTIVATE, AlarmType.NOSPACE, 1);
+            awaitFence(restarted);
             restarted.disarm();
+            if (etcd) {
+                awaitFence(restarted);
+            } else {
+                assertThatThrownBy(() -> restarted.put("late", "1")).hasMessage(EtcdError.CORRUPT.text());
+            }
+
+            standby.close();
+            if (etcd) {
+                assertThat(restarted.command("unfence").text()).contains("etcdctl alarm disarm");
+                restarted.disarm();
+            } else {
+                assertThat(restarted.command("unfence").exitCode()).isZero();
+            }
             assertThat(restarted.put("undone", "1")).isGreaterThan(last);
         }
+    }
+
+    private static void awaitFence(Client source) throws Exception {
+        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> source.put("late", "1"))
+                .hasMessage(EtcdError.CORRUPT.text()));
     }
 
     @Test

@@ -81,6 +81,8 @@ class StandbyMistakesIT {
         step("force-after-power-loss", this::forceAfterPowerLoss);
         step("drop-flags-while-locked", this::dropFlagsWhileLocked);
         step("crash-during-promotion", this::crashDuringPromotion);
+        step("disarm-after-promotion", this::disarmAfterPromotion);
+        step("return-after-force", this::returnAfterForce);
         run.rule("every copied key is served or restorable", this::requireCopiedKeys)
                 .rule("nothing comes from another cluster", this::requireOneSource)
                 .rule("exactly one cluster takes writes", this::requireOneWritable)
@@ -236,6 +238,29 @@ class StandbyMistakesIT {
             channel.shutdownNow();
         }
         sites.follow();
+    }
+
+    private void disarmAfterPromotion() throws Exception {
+        Eventually.answer(
+                Client.BOUND,
+                () -> assertThat(sites.ours.command("promote").exitCode()).isZero());
+        sites.theirs.disarm();
+        awaitFence();
+    }
+
+    private void returnAfterForce() throws Exception {
+        sites.source.kill();
+        force();
+        sites.follow();
+        sites.source.start();
+        awaitFence();
+    }
+
+    /** No software can stop the source before the promoted cluster has reached it. */
+    private void awaitFence() throws Exception {
+        Eventually.answer(Client.BOUND, () -> assertThat(
+                        takesWrites(sites.ours, EtcdError.STANDBY) && !takesWrites(sites.theirs, EtcdError.CORRUPT))
+                .isTrue());
     }
 
     private long loseSourceData() throws IOException {

@@ -30,6 +30,7 @@ import io.metastore.api.rpc.StatusResponse;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.config.Version;
+import io.metastore.server.internal.replication.FenceStatus;
 import io.metastore.server.internal.replication.Proposer;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Replica;
@@ -50,13 +51,18 @@ import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.net.SocketAddress;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** etcdserverpb.Maintenance: status, alarms, hashes, defragmentation and snapshot of this member. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
+    private static final Logger LOG = LoggerFactory.getLogger(MaintenanceService.class);
+
     private final StateMachine state;
     private final RaftNode raft;
     private final Proposer proposer;
@@ -155,13 +161,15 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                     return;
                 }
                 Command command = access.asked(Credentials.current(), new Command.Alarm(request));
-                proposer.submitFor(Requester.current(), command).whenComplete((outcome, failure) -> {
-                    if (failure != null) {
-                        client.onError(GrpcErrors.statusOf(failure).asRuntimeException());
-                    } else {
-                        respond(outcome, client);
-                    }
-                });
+                Requester requester = Requester.current();
+                if (request.getAction() == AlarmRequest.AlarmAction.DEACTIVATE
+                        && request.getAlarm() == AlarmType.CORRUPT) {
+                    gate.linearizable(
+                            () -> disarmUnlessSealed(request.getMemberID(), requester, command, client),
+                            cause -> UnaryResponse.send(client, null, cause));
+                } else {
+                    changeAlarm(requester, command, client);
+                }
             }
             case UNRECOGNIZED -> {
                 if (refused(client)) {
@@ -171,6 +179,30 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 client.onCompleted();
             }
         }
+    }
+
+    /** Responds as if a sealed fence were inactive, because an error would stop a disarm before it reaches the other alarms. */
+    private void disarmUnlessSealed(
+            long alarmId, Requester requester, Command command, StreamObserver<AlarmResponse> client) {
+        List<Long> alarmIds = FenceStatus.alarmIds(state);
+        if (alarmIds.contains(alarmId) && FenceStatus.isSealed(alarmId, alarmIds)) {
+            LOG.warn(
+                    "not disarming the fence of a promoted standby; only metastore standby unfence lifts it alarm={}",
+                    Long.toHexString(alarmId));
+            UnaryResponse.send(client, responseAtHead().build(), null);
+        } else {
+            changeAlarm(requester, command, client);
+        }
+    }
+
+    private void changeAlarm(Requester requester, Command command, StreamObserver<AlarmResponse> client) {
+        proposer.submitFor(requester, command).whenComplete((outcome, failure) -> {
+            if (failure != null) {
+                client.onError(GrpcErrors.statusOf(failure).asRuntimeException());
+            } else {
+                respond(outcome, client);
+            }
+        });
     }
 
     private boolean refused(StreamObserver<?> client) {

@@ -69,7 +69,7 @@ public enum AccessRule {
         USER.is(MaintenanceGrpc.getStatusMethod());
         USER_OF_VALID.is(LeaseGrpc.getLeaseGrantMethod(), ClusterGrpc.getMemberListMethod());
         USER.is(StandbyGrpc.getStatusMethod());
-        ADMIN.is(StandbyGrpc.getPromoteMethod());
+        ADMIN.is(StandbyGrpc.getPromoteMethod(), StandbyGrpc.getUnfenceMethod());
         ALARM.is(MaintenanceGrpc.getAlarmMethod());
         ADMIN.is(
                 KVGrpc.getCompactMethod(),

@@ -201,6 +201,9 @@ public final class RangeStreamCalls {
                 query = checked;
                 Runnable start = () -> {
                     try {
+                        if (ReadCalls.needsLatest(original)) {
+                            gate.requireLatest();
+                        }
                         check(original);
                     } catch (RuntimeException refusal) {
                         end(GrpcErrors.statusOf(refusal));

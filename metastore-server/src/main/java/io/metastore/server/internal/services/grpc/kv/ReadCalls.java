@@ -1,5 +1,6 @@
 package io.metastore.server.internal.services.grpc.kv;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.RangeRequest;
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * timing.
  */
 public final class ReadCalls {
+    private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[1]);
+
     private final MvccStore store;
     private final ReadGate gate;
     private final ReadLane readers;
@@ -65,14 +68,28 @@ public final class ReadCalls {
      * Serves a validated range request.
      */
     void range(RangeRequest request, Answer answer) {
-        start(request.getSerializable(), new RangeCall(RangeQuery.fromRequest(request), answer));
+        Read read = new RangeCall(RangeQuery.fromRequest(request), answer);
+        read.needsLatest = needsLatest(request);
+        start(request.getSerializable(), read);
+    }
+
+    /** A standby counts the lowest key to learn its source's revision, also after it has fenced the source. */
+    static boolean needsLatest(RangeRequest request) {
+        return !request.getSerializable()
+                && request.getRevision() <= 0
+                && !(request.getCountOnly()
+                        && request.getRangeEnd().isEmpty()
+                        && request.getKey().equals(LOWEST_KEY));
     }
 
     /**
      * Serves a validated read-only transaction.
      */
     void txn(TxnRequest request, Answer answer) {
-        start(TxnKind.isSerializable(request), new TxnCall(request, answer));
+        boolean serializable = TxnKind.isSerializable(request);
+        Read read = new TxnCall(request, answer);
+        read.needsLatest = !serializable;
+        start(serializable, read);
     }
 
     private void start(boolean serializable, Read read) {
@@ -99,6 +116,8 @@ public final class ReadCalls {
          */
         boolean waits;
 
+        boolean needsLatest;
+
         private boolean finished;
         private ReadLane lane = readers;
         private long queuedNanos;
@@ -123,6 +142,9 @@ public final class ReadCalls {
         @Override
         public void run() {
             try {
+                if (needsLatest) {
+                    gate.requireLatest();
+                }
                 AuthState auth = access.state();
                 caller = null;
                 if (auth.enabled()) {

@@ -42,6 +42,7 @@ public final class WatchService implements AutoCloseable {
     private final CallChecks checks;
     private final @Nullable ProxyLoopWarning loopWarning;
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
+    private volatile boolean fenced;
 
     /**
      * The service's dependencies.
@@ -101,6 +102,7 @@ public final class WatchService implements AutoCloseable {
                 parts.access().guard(call, metadata),
                 audit,
                 GoClientReplies.of(metadata, loopWarning),
+                () -> fenced,
                 streams::remove);
         streams.add(stream);
         stream.open(CallChecks.needsLeader(metadata));
@@ -114,6 +116,15 @@ public final class WatchService implements AutoCloseable {
         }
         call.close(reason, new Metadata());
         return new ServerCall.Listener<>() {};
+    }
+
+    /** Ends and refuses watches while a promoted standby has the events that they wait for. Call it from one thread. */
+    public void setFenced(boolean now) {
+        boolean before = fenced;
+        fenced = now;
+        if (now && !before) {
+            streams.forEach(stream -> stream.end(EtcdError.FENCED.status()));
+        }
     }
 
     /**

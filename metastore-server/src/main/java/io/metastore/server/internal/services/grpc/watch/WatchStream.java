@@ -32,6 +32,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,6 +64,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
     private final WatchGuard guard;
     private final @Nullable WatchAudit audit;
     private final @Nullable GoClientReplies goClient;
+    private final BooleanSupplier fenced;
     private final Consumer<WatchStream> whenClosed;
 
     @SuppressWarnings("UnnecessaryLambda") // registered and removed by identity
@@ -83,6 +85,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
             WatchGuard guard,
             @Nullable WatchAudit audit,
             @Nullable GoClientReplies goClient,
+            BooleanSupplier fenced,
             Consumer<WatchStream> whenClosed) {
         this.parts = parts;
         this.checks = checks;
@@ -93,6 +96,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         this.guard = guard;
         this.audit = audit;
         this.goClient = goClient;
+        this.fenced = fenced;
         this.whenClosed = whenClosed;
         this.watchMemory = watchMemory;
         this.eventMemory = new EventMemory(
@@ -150,10 +154,20 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
                 finish(rejection);
                 return;
             }
-            handle(requireNonNull(received.message()), watches);
+            WatchRequest request = requireNonNull(received.message());
+            if (fenced.getAsBoolean() && !hasEmptyRange(request.getCreateRequest())) {
+                finish(EtcdError.FENCED.status());
+                return;
+            }
+            handle(request, watches);
             readingPaused = true;
             resumeReading();
         });
+    }
+
+    /** A standby reads the cluster ID from the refusal of such a watch. */
+    private static boolean hasEmptyRange(WatchCreateRequest request) {
+        return KeyRange.fromRequest(request.getKey(), request.getRangeEnd()).isEmpty();
     }
 
     @Override

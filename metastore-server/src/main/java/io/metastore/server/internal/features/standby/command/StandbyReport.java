@@ -1,10 +1,12 @@
-package io.metastore.server.internal.features.standby;
+package io.metastore.server.internal.features.standby.command;
 
 import com.google.common.collect.ImmutableMap;
 import io.metastore.api.standby.PreviousState;
 import io.metastore.api.standby.PromoteResponse;
 import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.api.standby.UnfenceResponse;
 import io.metastore.internal.json.JsonText;
+import io.metastore.server.internal.features.standby.StandbyMetrics;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -92,5 +94,14 @@ final class StandbyReport {
         fields.put("pauseSeconds", BigDecimal.valueOf(promotion.getPauseMillis(), 3));
         fields.put("notes", promotion.getNotesList());
         return JsonText.of(fields);
+    }
+
+    static String of(UnfenceResponse response, boolean json) {
+        if (json) {
+            return JsonText.of(Map.of("lifted", response.getLifted()));
+        }
+        return response.getLifted()
+                ? "Lifted the fence. A promoted standby that still runs with --standby-of raises it again."
+                : "This cluster is not fenced.";
     }
 }

@@ -1,4 +1,4 @@
-package io.metastore.server.internal.features.standby;
+package io.metastore.server.internal.features.standby.command;
 
 import static io.metastore.server.config.Subcommands.flag;
 import static io.metastore.server.config.Subcommands.option;
@@ -12,12 +12,15 @@ import io.metastore.api.standby.PromoteResponse;
 import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.api.standby.StandbyStatusRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.api.standby.UnfenceRequest;
+import io.metastore.api.standby.UnfenceResponse;
 import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CommandClient;
 import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.config.value.GoDuration;
 import io.metastore.server.internal.features.command.CommandRunner;
+import io.metastore.server.internal.features.standby.Standby;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -27,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code metastore standby}: shows the status of a standby, or promotes it. */
+/** {@code metastore standby}: shows the status of a standby, promotes it, or lifts its fence on the source. */
 public final class StandbyCommand {
     public static final String NAME = "standby";
 
@@ -50,6 +53,9 @@ public final class StandbyCommand {
         boolean json = format.equals("json");
         PromoteRequest promotion = command.commandSpec().name().equals("promote") ? promotionOf(command) : null;
         try (CommandClient client = new ConnectionOptions(command, System.getenv()).connect()) {
+            if (command.commandSpec().name().equals("unfence")) {
+                return StandbyReport.of(unfence(client), json);
+            }
             try {
                 return promotion == null
                         ? StandbyReport.of(status(client), json)
@@ -62,9 +68,8 @@ public final class StandbyCommand {
                 }
                 boolean unknown =
                         promotion != null && failure.isTransient() && failure.error() != EtcdError.STANDBY_NOT_SEEDED;
-                String advice = unknown
-                        ? ". The outcome is unknown, and --fence may have fenced the source. Repeat the command"
-                        : "";
+                String advice =
+                        unknown ? ". The outcome is unknown, and the source may be fenced. Repeat the command" : "";
                 throw new IOException(failure.getMessage() + advice, failure);
             }
         }
@@ -74,6 +79,20 @@ public final class StandbyCommand {
         return client.call(channel -> StandbyGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
                 .status(StandbyStatusRequest.getDefaultInstance()));
+    }
+
+    private static UnfenceResponse unfence(CommandClient client) throws IOException {
+        try {
+            return client.call(channel -> StandbyGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
+                    .unfence(UnfenceRequest.getDefaultInstance()));
+        } catch (CallException failure) {
+            throw new IOException(
+                    failure.status().getCode() == Status.Code.UNIMPLEMENTED
+                            ? "this server is etcd or an older MetaStore: lift its fence with etcdctl alarm disarm"
+                            : failure.getMessage(),
+                    failure);
+        }
     }
 
     private static PromoteResponse promote(CommandClient client, PromoteRequest request) throws IOException {
@@ -90,20 +109,20 @@ public final class StandbyCommand {
     }
 
     private static PromoteRequest promotionOf(ParseResult command) {
-        boolean fence = command.matchedOptionValue("--fence", false);
         boolean force = command.matchedOptionValue("--force", false);
         long bump = command.matchedOptionValue("--bump-revision", DEFAULT_BUMP);
         long timeout = GoDuration.parse(command.matchedOptionValue("--timeout", "10m"))
                 .orElse(Duration.ZERO)
                 .toMillis();
-        require(command, !(fence && force), "--fence and --force exclude each other");
         require(command, force || !command.hasMatchedOption("--bump-revision"), "--bump-revision needs --force");
         boolean ignoreSource = command.matchedOptionValue("--ignore-source", false);
+        boolean fence = command.matchedOptionValue("--fence", !ignoreSource);
         require(command, force || !ignoreSource, "--ignore-source needs --force");
         require(command, bump > 0, "--bump-revision must be positive");
         require(command, timeout > 0, "--timeout: expected a positive duration, such as 10m");
         return PromoteRequest.newBuilder()
-                .setFence(fence)
+                .setFence(fence && !force)
+                .setFenceOnReturn(fence && force)
                 .setIgnoreSource(ignoreSource)
                 .setForceBump(force ? bump : 0)
                 .setTimeoutMillis(timeout)
@@ -117,10 +136,11 @@ public final class StandbyCommand {
     }
 
     private static CommandSpec spec() {
-        CommandSpec promote = subcommand(
-                        "Makes the standby writable. Without --fence or --force, stop the source's writers first.")
-                .addOption(flag(
-                        "--fence", "Stop the source's writes with a CORRUPT alarm; etcdctl alarm disarm undoes it."))
+        CommandSpec promote = subcommand("Fences the source, and makes the standby writable.", "standby")
+                .addOption(Subcommands.flagWithValue(
+                        "--fence",
+                        "Stop the source's writes with a CORRUPT alarm; with --force, when the source returns."
+                                + " Default true, unless --ignore-source is given."))
                 .addOption(flag("--force", "Promote without the source. Its latest writes may be lost."))
                 .addOption(flag("--ignore-source", "With --force, promote even if the source accepts connections."))
                 .addOption(option(
@@ -130,12 +150,18 @@ public final class StandbyCommand {
                         "Added to the revision with --force (default " + DEFAULT_BUMP + ")."))
                 .addOption(text("--timeout", "Time limit, including the verification (default 10m)."));
         return Subcommands.group(NAME)
-                .addSubcommand("status", subcommand("Shows the state, the lag and the last verified revision."))
-                .addSubcommand("promote", promote);
+                .addSubcommand(
+                        "status", subcommand("Shows the state, the lag and the last verified revision.", "standby"))
+                .addSubcommand("promote", promote)
+                .addSubcommand(
+                        "unfence",
+                        subcommand(
+                                "Makes a fenced source writable again. First stop the promoted standby for good.",
+                                "source"));
     }
 
-    private static CommandSpec subcommand(String description) {
-        return ConnectionOptions.addTo(Subcommands.command(description), "Client URLs of the standby.")
+    private static CommandSpec subcommand(String description, String cluster) {
+        return ConnectionOptions.addTo(Subcommands.command(description), "Client URLs of the " + cluster + ".")
                 .addOption(Subcommands.writeOut("text", "json"));
     }
 }

@@ -188,13 +188,10 @@ public class VoterMarks {
 
     protected boolean isNewestOf(Set<Long> voters, long now) {
         Position own = log.get();
-        return voters.stream()
-                .filter(voter -> voter != self)
-                .map(sightings::get)
-                .allMatch(seen -> seen != null
-                        && now - seen.time <= sightingLife
-                        && seen.own.equals(own)
-                        && !own.isBefore(seen.theirs));
+        sightings.values().removeIf(seen -> now - seen.time > sightingLife || !seen.own.equals(own));
+        // The voters of an older copy can lack a member that was promoted later, so every known log counts.
+        return voters.stream().allMatch(voter -> voter == self || sightings.containsKey(voter))
+                && sightings.values().stream().noneMatch(seen -> own.isBefore(seen.theirs));
     }
 
     private boolean hasGoneBack(long member, Report report) {

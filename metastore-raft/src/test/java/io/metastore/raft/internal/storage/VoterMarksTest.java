@@ -70,10 +70,20 @@ class VoterMarksTest {
         m3.hear(1, Report.of(at(20)), 0);
         assertThat(m3.campaign(THREE, LIFE).newest()).isTrue();
         assertThat(m3.campaign(THREE, LIFE + 1).newest()).isFalse();
+        m3.hear(1, Report.of(at(20)), 0);
+        m3.hear(2, Report.of(at(5)), 0);
         logs.put(3L, at(21));
         assertThat(m3.campaign(THREE, 0).newest())
                 .as("after a leader has appended")
                 .isFalse();
+    }
+
+    @Test
+    void candidateIsNotNewestBesideAVoterThatItsCopyLacks() {
+        VoterMarks m1 = member(1, at(10), Map.of());
+        m1.hear(2, Report.of(at(5)), 0);
+        m1.hear(3, Report.of(at(20)), 0);
+        assertThat(m1.campaign(Set.of(1L, 2L), 0).newest()).isFalse();
     }
 
     @Test

@@ -239,8 +239,8 @@ public final class BootstrapDriver implements AutoCloseable {
         List<Member> known = ClusterPeers.union(
                 seat.members(),
                 PeerUrlFile.in(config.dataDir(), seat.identity()).soleFounder());
-        RelatedClusters related =
-                new RelatedClusters(flags, seat.former(), RelatedClusters.founderToCall(flags, seat, known));
+        RelatedClusters related = new RelatedClusters(
+                flags, seat.former(), history.isRestored(), RelatedClusters.founderToCall(flags, seat, known));
         return new RunningDriver(flags, data, state, seat, related, start, history, PollLoop.timeout(config));
     }
 

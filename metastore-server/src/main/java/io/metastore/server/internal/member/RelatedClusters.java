@@ -59,6 +59,8 @@ class RelatedClusters {
     private final BootstrapFlags flags;
     private final List<Member> former;
     private volatile List<Member> founder;
+    private final boolean restored;
+    private volatile boolean served;
     private final Callers callers = new Callers(CALLER_MEMORY);
 
     /** The unlisted URLs that were polled, and have not shown a related member since. */
@@ -70,9 +72,11 @@ class RelatedClusters {
      * Starts without suspects.
      *
      * @param former the members that this one has dropped by a force or a restore. If they have removed it, they never call
+     * @param restored whether a restore has dropped them
      * @param founder see {@link #founderToCall}
      */
-    RelatedClusters(BootstrapFlags flags, List<Member> former, List<Member> founder) {
+    RelatedClusters(BootstrapFlags flags, List<Member> former, boolean restored, List<Member> founder) {
+        this.restored = restored;
         this.founder = founder;
         this.flags = flags;
         this.former =
@@ -115,8 +119,8 @@ class RelatedClusters {
         HistoryClaim claim = own.history();
         boolean forced = (!former.isEmpty() && !isRestored(own))
                 || (claim != null && claim.history().getForcedFrom() != 0 && hadPeers);
-        boolean restored = isRestored(own) && flags.automatic();
-        return own.members().size() == 1 && (forced || restored || justRestored);
+        boolean restoredWithAuto = isRestored(own) && flags.automatic();
+        return own.members().size() == 1 && (forced || restoredWithAuto || justRestored);
     }
 
     /** Whether {@link #polls} may have any. A healthy cluster that lists all its initial members needs none. */
@@ -189,9 +193,14 @@ class RelatedClusters {
                 .toList());
     }
 
+    /** A silent address delays a start by seconds. So the founder and the members before a restore are polled only afterwards. */
     private List<Member> suspects() {
-        return ClusterPeers.union(
-                ClusterPeers.union(former, founder), flags.automatic() ? flags.otherInitialMembers() : List.of());
+        List<Member> dropped = served ? ClusterPeers.union(former, founder) : restored ? List.of() : former;
+        return ClusterPeers.union(dropped, flags.automatic() ? flags.otherInitialMembers() : List.of());
+    }
+
+    void serving() {
+        served = true;
     }
 
     /**
@@ -315,16 +324,18 @@ class RelatedClusters {
     }
 
     /**
-     * Whether the snapshot of a restored member came from the other's cluster: that lists one of the snapshot's members, with
-     * its ID and URL. A server that is reused as a cluster of one gets its former ID again, and does not count.
+     * Whether a member that was restored in place has met the cluster that it replaces. That cluster lists a member at its URL,
+     * or one of the snapshot's members with its ID and URL. A server that is reused as a cluster of one gets its former ID
+     * again, and does not count.
      */
     static boolean succeeds(MemberReport restored, MemberReport other) {
         boolean reused =
                 other.members().size() == 1 && BootstrapFlags.clusterIdOf(other.members()) == other.clusterId();
         return !restored.former().isEmpty()
                 && !reused
-                && ClusterPeers.union(restored.former(), List.of(restored.responder())).stream()
-                        .anyMatch(member -> PeerUrls.overlap(other.urlsOf(member.id()), PeerUrls.of(member)));
+                && (lists(other, restored)
+                        || restored.former().stream()
+                                .anyMatch(member -> PeerUrls.overlap(other.urlsOf(member.id()), PeerUrls.of(member))));
     }
 
     /**

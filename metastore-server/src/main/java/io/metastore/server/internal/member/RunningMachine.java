@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * before CAUGHT_UP  exits as a copy    it has no leader, and another process serves as this member at its peer URL
  * any               exits              it gives way to a related cluster; without a history, only from CAUGHT_UP
  * from CAUGHT_UP    refuses writes     its cluster and a related one both serve
+ * from CAUGHT_UP    exits, or refuses  it is alone, but its history has a member that it has never known
+ *                   writes
  * </pre>
  */
 class RunningMachine {
@@ -143,6 +145,9 @@ class RunningMachine {
         if (!hasReached(next)) {
             state = next;
         }
+        if (next == State.SERVING) {
+            related.serving();
+        }
     }
 
     // Reports
@@ -216,6 +221,20 @@ class RunningMachine {
                 && seat.former().stream().anyMatch(member -> member.id() == caller.from())) {
             reachedByDroppedMember = true;
         }
+        HistoryClaim own = host.history();
+        if (caller.to() == seat.identity().memberId()
+                && own != null
+                && own.equals(caller.history())
+                && isUnknownToSoleMember(caller.from())) {
+            metOtherCluster(caller.fromUrls());
+        }
+    }
+
+    /** A member that is alone has made every change of its list itself, unless it runs on an older copy. */
+    private boolean isUnknownToSoleMember(long member) {
+        return member != seat.identity().memberId()
+                && host.members().size() == 1
+                && !host.removed().contains(member);
     }
 
     /** A server has refused this member as removed. */
@@ -345,7 +364,13 @@ class RunningMachine {
             }
             MemberReport own = describe(knownMembers());
             boolean keyless = own.provisional() && !host.hasStoredKey();
-            BootstrapStep step = related.compare(own, hasReached(State.SERVING), keyless, PeerResponses.read(responses))
+            Map<URI, MemberReport> reports = PeerResponses.read(responses);
+            boolean young = clock.getAsLong() - startedAt < DataLossDetector.YOUNG.toMillis();
+            BootstrapStep step = reports.values().stream()
+                    .filter(peer -> hasReached(State.CAUGHT_UP) && isUnknownToSoleMember(peer.id()))
+                    .flatMap(peer -> rules.outgrown(own, young, peer).stream())
+                    .findFirst()
+                    .or(() -> related.compare(own, hasReached(State.SERVING), keyless, reports))
                     .orElse(null);
             if (step instanceof Exit exit) {
                 host.exit(exit);

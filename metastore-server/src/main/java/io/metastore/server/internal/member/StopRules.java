@@ -74,6 +74,29 @@ class StopRules {
                         + "), probably because an older copy of a member has formed a quorum");
     }
 
+    /**
+     * Suppose that m1's directory was copied while it was alone, m2 joined, and the copy was put back. Then m1 needs no vote,
+     * and only m2 shows that it has gone back.
+     *
+     * @param young whether m1 has just started. A later peer may have been given up, so it counts only if it serves
+     * @param peer a server whose ID m1 has never known
+     */
+    Optional<BootstrapStep> outgrown(MemberReport own, boolean young, MemberReport peer) {
+        if (own.history() == null || !own.history().equals(peer.history()) || own.clusterId() != peer.clusterId()) {
+            return Optional.empty();
+        }
+        String has = "an older copy of its data, from before " + peer.responder() + " joined";
+        if (young) {
+            return Optional.of(Exit.mismatch(StopMark.SUPERSEDED, has));
+        }
+        return peer.serving()
+                ? Optional.of(
+                        new BootstrapStep.RefuseWrites(
+                                "history mismatch: this member has " + has
+                                        + ", and both serve. Compare their keys, stop one side and move its data aside, and run etcdctl alarm disarm"))
+                : Optional.empty();
+    }
+
     /** @param others the voters at whose URLs a server with another history runs */
     Optional<Exit> outvoted(@Nullable HistoryClaim own, int voters, List<Long> others) {
         return others.isEmpty() || voters - others.size() > voters / 2

@@ -16,6 +16,8 @@ import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.FileTrees;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +73,41 @@ class LostVolumesTest extends VolumeScenario {
                 .hasMessageContaining("has belonged to the cluster");
         assertThat(a.isMarked("lost")).isTrue();
         assertThat(a.launch("new", UNCHECKED).has("old")).isFalse();
+    }
+
+    @Test
+    void copyFromWhenAMemberWasAloneExitsBesideItsCluster() throws Exception {
+        initial = List.of(a);
+        a.launch("auto").put("old");
+        a.kill();
+        Path older = directory.resolve("older");
+        FileTrees.copy(a.dataDir(), older);
+        a.launch("auto").put("restarted");
+        b.launch("auto").put("joined");
+        a.wipe();
+        Files.move(older, a.dataDir());
+
+        a.launch("auto");
+
+        Eventually.await(LocalCluster.BOUND, () -> "the copy stays out", () -> a.isMarked("superseded"));
+        assertThat(b.isMarked("superseded")).isFalse();
+    }
+
+    @Test
+    void secondRestoreOfASnapshotWaitsForTheClusterOfTheFirst() throws Exception {
+        startAll("new");
+        Path snapshot = saveSnapshot();
+        initial.forEach(node -> restore(snapshot, node.wipe(), "first"));
+        startAll("new");
+        initial = List.of(a);
+        restore(snapshot, a.wipe(), "second");
+
+        a.launch("new").awaitPlacement();
+        b.put("on the first");
+        assertThat(a.started).isNotDone();
+
+        Stream.of(b, c).forEach(Node::kill);
+        assertThat(a.has("on the first")).isFalse();
     }
 
     @Test

@@ -259,11 +259,12 @@ enum PlantedFault {
         };
     }
 
-    RelatedClusters relatedClusters(BootstrapFlags flags, List<Member> former, List<Member> founder) {
+    RelatedClusters relatedClusters(BootstrapFlags flags, List<Member> former, boolean restored, List<Member> founder) {
         PlantedFault fault = this;
         return new RelatedClusters(
                 flags,
                 former,
+                restored,
                 fault == ONLY_AUTO_CALLS_THE_REMOVED_FOUNDER || fault == REMOVED_FIRST_MEMBER_IS_NOT_CALLED
                         ? List.of()
                         : founder) {

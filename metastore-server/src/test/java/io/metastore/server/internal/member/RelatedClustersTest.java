@@ -24,7 +24,7 @@ class RelatedClustersTest {
             .build();
 
     private final RelatedClusters related = new RelatedClusters(
-            new BootstrapFlags(A, List.of(A), 7, "token", false, true, false, true), List.of(B, C), List.of());
+            new BootstrapFlags(A, List.of(A), 7, "token", false, true, false, true), List.of(B, C), false, List.of());
 
     @Test
     void forcedMemberGivesWayToADroppedMemberThatServes() {

@@ -196,6 +196,7 @@ final class SimulatedPods {
         RelatedClusters related = fault.relatedClusters(
                 pod.process.flags,
                 pod.volume.former,
+                pod.volume.log != null && pod.volume.log.history().getRestoredRevision() != 0,
                 RelatedClusters.founderToCall(pod.process.flags, pod.process.seat, known));
         pod.process.machine = new RunningMachine(
                 pod.process.flags, pod.process.seat, stopRules, related, pod.process.host, () -> now);

@@ -46,13 +46,13 @@ public record SnapshotMembers(List<Member> members) {
 
     /**
      * The members that may run on as a second cluster beside the restored ones. There are none for a copy, which is restored
-     * at other URLs, or for the snapshot of a single member.
+     * at other URLs.
      */
     public List<Member> droppedBy(List<Member> restored) {
         boolean inPlace = members.stream().anyMatch(old -> restored.stream()
                 .anyMatch(member -> PeerUrls.overlap(PeerUrls.of(old), PeerUrls.of(member))));
         return members.stream()
-                .filter(old -> inPlace && members.size() > 1)
+                .filter(old -> inPlace)
                 .filter(old -> restored.stream().noneMatch(member -> member.id() == old.id()))
                 .map(old -> new Member(old.id(), "", old.peerUrls(), List.of(), false))
                 .toList();

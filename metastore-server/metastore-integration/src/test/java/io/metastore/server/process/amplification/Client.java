@@ -66,10 +66,32 @@ final class Client implements AutoCloseable {
                         .setRequestPut(PutRequest.newBuilder().setKey(COUNTER)))
                 .addAllSuccess(ops)
                 .build();
-        TxnResponse response = retry(() -> kv().txn(request));
+        TxnResponse response;
+        try {
+            response = retry(() -> kv().txn(request));
+        } catch (StatusRuntimeException refused) {
+            assertThat(refused).hasMessageContaining("trying to send message larger");
+            TxnRequest.Builder quiet = request.toBuilder();
+            omitResults(quiet);
+            retry(() -> kv().txn(quiet.build()));
+            return Optional.empty();
+        }
         CRC32C checksum = new CRC32C();
         response.getResponsesList().forEach(op -> checksum.update(op.toByteArray()));
         return response.getSucceeded() ? Optional.of(checksum.getValue()) : Optional.empty();
+    }
+
+    /** Keeps the transaction's effect, but makes its response small. */
+    private static void omitResults(TxnRequest.Builder txn) {
+        for (RequestOp.Builder op : txn.getSuccessBuilderList()) {
+            switch (op.getRequestCase()) {
+                case REQUEST_RANGE -> op.getRequestRangeBuilder().setCountOnly(true);
+                case REQUEST_PUT -> op.getRequestPutBuilder().setPrevKv(false);
+                case REQUEST_DELETE_RANGE -> op.getRequestDeleteRangeBuilder().setPrevKv(false);
+                case REQUEST_TXN -> omitResults(op.getRequestTxnBuilder());
+                case REQUEST_NOT_SET -> {}
+            }
+        }
     }
 
     void grant(long lease, long ttlSeconds) {
@@ -215,8 +237,7 @@ final class Client implements AutoCloseable {
                 boolean retryable = failure.getStatus().getCode() == Status.Code.UNAVAILABLE
                         || message.contains("context deadline exceeded")
                         || message.contains("not a primary lessor")
-                        || message.contains("too many requests")
-                        || message.contains("trying to send message larger");
+                        || message.contains("too many requests");
                 if (!retryable || !member.isAlive() || System.nanoTime() - start > TIMEOUT.toNanos()) {
                     throw failure;
                 }

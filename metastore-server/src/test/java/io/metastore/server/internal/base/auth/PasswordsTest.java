@@ -31,7 +31,6 @@ class PasswordsTest {
     @ParameterizedTest
     @CsvSource({
         "secret, $2a$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW",
-        "'', $2a$04$abcdefghijklmnopqrstuubyCG3zY1GIXMyxfivm.ClDiInHzxjiq",
     })
     void verifiesLibxcryptHashes(String password, String hash) {
         assertThat(passwords.matches(password, ByteString.copyFromUtf8(hash)).join())
@@ -40,11 +39,17 @@ class PasswordsTest {
                 .isFalse();
     }
 
+    /** etcd stores this hash for a user that was added with only a hash. */
+    @Test
+    void emptyPasswordDoesNotMatchItsOwnHash() {
+        String hash = "$2a$04$abcdefghijklmnopqrstuubyCG3zY1GIXMyxfivm.ClDiInHzxjiq";
+        assertThat(passwords.matches("", ByteString.copyFromUtf8(hash)).join()).isFalse();
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "secret",
-                "",
                 "\u5bc6\u7801",
                 "123456789012345678901234567890123456789012345678901234567890123456789012"
             })

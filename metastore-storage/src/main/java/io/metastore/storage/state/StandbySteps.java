@@ -49,6 +49,10 @@ final class StandbySteps {
                 || inner instanceof Command.LeaseCheckpoint;
     }
 
+    boolean isActive() {
+        return store.now().getActive();
+    }
+
     /** Whether this release knows all fields of the step. */
     static boolean isKnown(StandbyStep step) {
         Stream<Message> parts = Stream.of(

@@ -331,7 +331,8 @@ public final class StateTxn {
     /** Does nothing if revisions after a positive {@code after} were skipped before. */
     void skipRevisions(long after, LongUnaryOperator next) {
         long revision = keys.revision();
-        if (after == 0 || after >= keys.gaps().end()) {
+        // A standby takes its revisions from its source.
+        if (!standby.isActive() && (after == 0 || after >= keys.gaps().end())) {
             // Leases can expire before the first member of a restored cluster gets here.
             keys.skip(new RevisionGaps.Gap(
                     after == 0 ? revision : Math.min(after, revision), next.applyAsLong(revision)));

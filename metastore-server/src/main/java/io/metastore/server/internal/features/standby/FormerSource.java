@@ -106,7 +106,12 @@ final class FormerSource {
     }
 
     /** A failover can move the source's address to this cluster, which may also have the same IDs. */
-    private boolean isOwn(ResponseHeader header) {
+    private boolean isOwn(SourceInfo.Responder responder) {
+        Optional<String> history = state.members().levels().history().map(own -> Long.toHexString(own.getId()));
+        if (responder.history() != null && history.isPresent()) {
+            return history.get().equals(responder.history());
+        }
+        ResponseHeader header = responder.header();
         StandbyState promoted = state.standby();
         return header.getRevision() >= promoted.getPromotedRevision() + promoted.getPromotionBump()
                 && state.members().members().stream().anyMatch(member -> member.id() == header.getMemberId());

@@ -93,20 +93,26 @@ final class Promoter {
         if (!request.getIgnoreSource()) {
             requireLost(scope, details);
         }
+        long revision = state.store().currentRevision();
+        // A restore or a force may have moved the source to the clock's revision.
+        long toClock = request.getBumpToClock()
+                ? Command.SkipRevisions.at(Instant.now(), 0).clock() - revision
+                : 0;
+        long bump = Math.max(request.getForceBump(), toClock);
         StandbyStep step = StandbyStep.newBuilder()
-                .setForcePromotion(request.getForceBump())
+                .setForcePromotion(bump)
                 .setSequence(request.getFenceOnReturn() ? FenceKeeper.FENCE_ON_RETURN : 0)
                 .setSyncedMillis(lag.syncedMillis())
                 .build();
-        long behind = lag.sourceRevision() - state.store().currentRevision();
-        if (behind > 0 && request.getForceBump() <= behind) {
+        long behind = lag.sourceRevision() - revision;
+        if (behind > 0 && bump <= behind) {
             throw new StandbyException("--bump-revision must exceed the standby's lag of " + behind + " revisions");
         }
         scope.await(replica.proposer()
                 .submitAsLeader(
                         new Command.Standby(step), replica.raft().leadership().term()));
         if (state.standby().getActive()) {
-            throw new StandbyException("the revision cannot be bumped by " + request.getForceBump());
+            throw new StandbyException("the revision cannot be bumped by " + bump);
         }
         if (lag.sourceRevision() > state.standby().getPromotedRevision()) {
             details.addNotes("The source had reached at least revision " + lag.sourceRevision() + ".");

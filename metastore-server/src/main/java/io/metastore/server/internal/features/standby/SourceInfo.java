@@ -20,18 +20,27 @@ import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.api.standby.StandbyStatusRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.Headers;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Queries that describe the server at the source's address. */
 final class SourceInfo {
+    /**
+     * The server that has responded.
+     *
+     * @param history the hexadecimal ID of its history; null for etcd, c54203ad and a proxy
+     */
+    record Responder(ResponseHeader header, @Nullable String history) {}
+
     private SourceInfo() {}
 
     /**
      * Checks the cluster ID before any password is sent. An error has no ID, but a watch responds with one even if it denies
      * access.
      */
-    static ResponseHeader requireSameCluster(Source source) {
+    static Responder requireSameCluster(Source source) {
         // The empty range is refused, so that no watcher remains.
         WatchRequest refused = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
@@ -39,10 +48,16 @@ final class SourceInfo {
                         .setRangeEnd(ByteString.copyFromUtf8("a")))
                 .build();
         CompletableFuture<WatchResponse> first = new CompletableFuture<>();
+        CompletableFuture<Metadata> headers = new CompletableFuture<>();
         ClientCall<WatchRequest, WatchResponse> call =
                 source.invoker().router().route().channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
+                    @Override
+                    public void onHeaders(Metadata received) {
+                        headers.complete(received);
+                    }
+
                     @Override
                     public void onMessage(WatchResponse response) {
                         first.complete(response);
@@ -57,10 +72,11 @@ final class SourceInfo {
         try {
             call.sendMessage(refused);
             call.request(1);
-            return source.checked(source.scope()
+            ResponseHeader header = source.checked(source.scope()
                     .within(source.invoker().timeout(), "identifying the source")
                     .await(first)
                     .getHeader());
+            return new Responder(header, headers.getNow(new Metadata()).get(Headers.HISTORY));
         } finally {
             call.cancel("the source is identified", null);
         }

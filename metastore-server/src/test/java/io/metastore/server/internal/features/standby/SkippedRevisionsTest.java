@@ -166,6 +166,32 @@ class SkippedRevisionsTest {
     }
 
     @Test
+    void forcedStandbyKeepsFollowingAndItsPromotionPassesARestoredSource() throws Exception {
+        Path snapshot = directory.resolve("snapshot.db");
+        try (EmbeddedMembers source = new EmbeddedMembers(directory.resolve("source"), 1);
+                EmbeddedMembers standby = new EmbeddedMembers(directory.resolve("standby"), 3).following(source);
+                Client theirs = new Client(source.urls());
+                Client ours = new Client(List.of(standby.urls().get(0)))) {
+            source.start();
+            standby.start();
+            ours.awaitVerified(theirs.put("a", "saved"));
+            theirs.saveSnapshot(snapshot);
+            standby.close();
+            standby.flags.put(Flag.FORCE_NEW_CLUSTER, "true");
+            standby.start(IntStream.of(0));
+            ours.awaitVerified(theirs.put("a", "lost"));
+
+            source.restore(snapshot);
+            source.start();
+            long seen = theirs.put("a", "restored");
+            source.close();
+            ours.command("promote", "--force");
+
+            assertThat(ours.put("a", "promoted")).isGreaterThan(seen);
+        }
+    }
+
+    @Test
     void continuousBackupReplaysAcrossAForce() throws Exception {
         try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 3);
                 Client client = new Client(List.of(members.urls().get(0)))) {

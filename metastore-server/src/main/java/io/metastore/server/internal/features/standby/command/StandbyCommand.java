@@ -125,6 +125,7 @@ public final class StandbyCommand {
                 .setFenceOnReturn(fence && force)
                 .setIgnoreSource(ignoreSource)
                 .setForceBump(force ? bump : 0)
+                .setBumpToClock(force && !command.hasMatchedOption("--bump-revision"))
                 .setTimeoutMillis(timeout)
                 .build();
     }
@@ -143,11 +144,12 @@ public final class StandbyCommand {
                                 + " Default true, unless --ignore-source is given."))
                 .addOption(flag("--force", "Promote without the source. Its latest writes may be lost."))
                 .addOption(flag("--ignore-source", "With --force, promote even if the source accepts connections."))
-                .addOption(option(
-                        "--bump-revision",
-                        long.class,
-                        "<n>",
-                        "Added to the revision with --force (default " + DEFAULT_BUMP + ")."))
+                .addOption(
+                        option(
+                                "--bump-revision",
+                                long.class,
+                                "<n>",
+                                "Added to the revision with --force. By default it skips all revisions that the source can have used."))
                 .addOption(text("--timeout", "Time limit, including the verification (default 10m)."));
         return Subcommands.group(NAME)
                 .addSubcommand(

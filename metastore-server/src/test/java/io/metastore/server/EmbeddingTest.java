@@ -51,6 +51,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the guarantees for applications that embed members. */
 @Timeout(120)
@@ -491,27 +493,31 @@ class EmbeddingTest {
         }
     }
 
-    @Test
-    void memberWaitingForPeersCanBeClosed() throws Exception {
-        assertStartIsAbortedBy(MetaStoreServer::close);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void memberWaitingForPeersCanBeClosed(boolean waitsToFound) throws Exception {
+        assertStartIsAbortedBy(waitsToFound, MetaStoreServer::close);
     }
 
-    @Test
-    void failedMemberStopsWaitingForPeers() throws Exception {
-        assertStartIsAbortedBy(server -> server.failed("a thread died", new IllegalStateException("broken")));
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void failedMemberStopsWaitingForPeers(boolean waitsToFound) throws Exception {
+        assertStartIsAbortedBy(
+                waitsToFound, server -> server.failed("a thread died", new IllegalStateException("broken")));
     }
 
-    private void assertStartIsAbortedBy(Consumer<MetaStoreServer> end) throws Exception {
+    private void assertStartIsAbortedBy(boolean waitsToFound, Consumer<MetaStoreServer> end) throws Exception {
         MetaStoreServer server = builder("a", StorageEngine.MEMORY)
                 .option(Flag.INITIAL_ADVERTISE_PEER_URLS, "http://127.0.0.1:1")
                 .option(Flag.INITIAL_CLUSTER, "a=http://127.0.0.1:1,b=http://127.0.0.1:2")
+                .option(Flag.MEMBERSHIP_CHECKS, Boolean.toString(waitsToFound))
                 .build();
         FutureTask<MetaStoreServer> start = new FutureTask<>(server::start);
         Thread starter = new Thread(start, "starter");
         starter.setDaemon(true);
         starter.start();
-        Path log = directory.resolve("a/member/raft/log");
-        Eventually.await(Duration.ofSeconds(30), () -> "raft has started", () -> Files.exists(log));
+        Path created = directory.resolve(waitsToFound ? "a/member" : "a/member/raft/log");
+        Eventually.await(Duration.ofSeconds(30), () -> created + " exists", () -> Files.exists(created));
 
         assertThat(CompletableFuture.runAsync(() -> end.accept(server))).succeedsWithin(Duration.ofSeconds(30));
 

@@ -73,7 +73,7 @@ class ServerProcessTest {
     void initialClusterListsAllInitialMembers() {
         List<MemberConfig> members =
                 MemberConfig.initialMembers(List.of(new Ports(1, 11), new Ports(2, 12), new Ports(3, 13)));
-        String all = "m1=http://127.0.0.1:11,m2=http://127.0.0.1:12,m3=http://127.0.0.1:13";
+        String all = "m1=http://localhost:11,m2=http://localhost:12,m3=http://localhost:13";
         assertThat(members)
                 .containsExactly(
                         new MemberConfig("m1", new Ports(1, 11), all),

@@ -52,7 +52,7 @@ public final class Readmission {
                 return false;
             }
             LOG.warn(
-                    "this member was removed and added again; set aside its files, and joining as a new member dir={}",
+                    "this member was permanently removed, and its URL added again; set aside its files, and joining as a new member dir={}",
                     data.setAsideAsRemoved());
             return true;
         } catch (IOException | StartException failure) {

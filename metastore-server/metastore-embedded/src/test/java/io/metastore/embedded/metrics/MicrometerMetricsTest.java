@@ -122,6 +122,7 @@ class MicrometerMetricsTest {
     void memberWithoutAQuorumReportsThatItHasNoLeader() throws Exception {
         MetaStore waiting = MetaStore.inMemory()
                 .cluster("a", Map.of("a", Ports.freeUrl(), "b", Ports.freeUrl()))
+                .flags("--membership-checks=false") // founds the cluster without b
                 .metrics(sink)
                 .startAsync();
         try (waiting) {

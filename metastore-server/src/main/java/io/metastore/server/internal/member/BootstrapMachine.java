@@ -116,7 +116,12 @@ class BootstrapMachine implements PollLoop.Rules {
             return keepWaiting(List.of(), "");
         }
         if (flags.waitsToFound() && stored == null && empty) {
-            return keepWaiting(List.of(), "");
+            return disk.mark == StopMark.LOST
+                    ? exit(new Exit(
+                            StopMark.LOST,
+                            StopRules.dataIsGone(flags.self().id())
+                                    + ". To found a new cluster anyway, move its data directory aside"))
+                    : keepWaiting(List.of(), "");
         }
         return switch (mark) {
             case NONE -> run(new Resume(false));

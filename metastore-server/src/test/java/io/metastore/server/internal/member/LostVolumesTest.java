@@ -43,6 +43,8 @@ class LostVolumesTest extends VolumeScenario {
         initial.forEach(Node::kill);
         Stream.of(a, b).forEach(node -> node.wipe().launch("new"));
         Stream.of(a, b).forEach(Node::awaitFounding);
+        assertThat(LocalCluster.get(a.metrics, "/health?serializable=true")).startsWith("200");
+        assertThat(LocalCluster.get(a.metrics, "/health")).startsWith("503");
 
         c.launch("new");
 

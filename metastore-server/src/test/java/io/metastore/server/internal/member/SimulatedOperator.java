@@ -45,6 +45,7 @@ final class SimulatedOperator {
             pods.add(new SimulatedPod("default", i));
             copies.add(new SimulatedPod("copy", i));
         }
+        world.exchangesMarks = seed % 8 == 0; // enough to show that the marks stop no ordinary election
         world.pods.addAll(pods);
         world.pods.add(neighbour);
         world.pods.addAll(copies);

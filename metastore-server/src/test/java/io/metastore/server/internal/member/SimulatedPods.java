@@ -36,6 +36,9 @@ final class SimulatedPods {
     long now;
     boolean clientsWrite = true;
 
+    /** Whether members exchange their marks, which triples the time of a round. They matter only if a copy is put back. */
+    boolean exchangesMarks = true;
+
     private long ids = 1;
 
     SimulatedPods(Random random, PlantedFault fault) {

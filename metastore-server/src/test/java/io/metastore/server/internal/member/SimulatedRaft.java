@@ -86,6 +86,9 @@ final class SimulatedRaft {
 
     /** A pre-vote that reaches every peer, and then the vote of those whose logs are not newer. */
     private long countVotes(SimulatedPod candidate, List<SimulatedPod> willing, Set<Long> voters) {
+        if (!world.exchangesMarks) {
+            return willing.stream().filter(peer -> voters.contains(peer.id())).count();
+        }
         VoterMarks own = candidate.process.marks;
         for (SimulatedPod peer : candidate.process.links.values()) {
             peer.process.marks.hear(candidate.id(), own.campaign(voters, world.now), world.now);
@@ -176,7 +179,7 @@ final class SimulatedRaft {
             pod.process.history.replicated();
             pod.process.displaced = pod.process.seat.isDisplacedIn(log.members());
         }
-        if (!group.isEmpty()) {
+        if (world.exchangesMarks && !group.isEmpty()) {
             publishMarks(leader, group);
         }
     }

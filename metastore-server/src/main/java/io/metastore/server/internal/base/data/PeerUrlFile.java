@@ -112,7 +112,11 @@ public final class PeerUrlFile {
         update(members, removed, nextFormer, 0);
     }
 
-    /** @param includedIndex the last log entry that the members include; 0 to keep the stored index */
+    /**
+     * Like {@link #update(List, Set, List)}, and also stores the log index of the members.
+     *
+     * @param includedIndex the last log entry that the members include; 0 to keep the stored index
+     */
     public synchronized void update(
             List<Member> members, Set<Long> removed, List<Member> nextFormer, long includedIndex) {
         long nextIndex = includedIndex == 0 ? index : includedIndex;

@@ -37,7 +37,11 @@ public final class StagedMember {
         this.walDir = walDir.filter(dir -> !DataFiles.isWithin(dir, dataDir.resolve("member")));
     }
 
-    /** @param bumpRevision as in etcdutl; if it is empty, the cluster skips revisions before it first serves */
+    /**
+     * Writes the state, the Raft files and the identity.
+     *
+     * @param bumpRevision as in etcdutl; if it is empty, the cluster skips revisions before it first serves
+     */
     public void write(
             BoltFile file, Identity identity, List<Member> members, OptionalLong bumpRevision, Progress progress)
             throws IOException, StartException {

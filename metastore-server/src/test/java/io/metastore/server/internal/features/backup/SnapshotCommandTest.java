@@ -202,7 +202,7 @@ class SnapshotCommandTest {
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, "--wal-dir=" + wal))
                 .isZero();
 
-        assertThat(wal).isEmptyDirectory();
+        assertThat(wal.toFile().list()).containsExactly("placeholder.wal");
         assertThat(target.resolve("member/raft/log")).isDirectory();
     }
 

@@ -53,7 +53,8 @@ final class EmbeddedMembers implements Members {
     /** Returns the new member's peer URL. */
     String addMember() {
         clientUrls.add("http://127.0.0.1:" + FreePorts.next());
-        peerUrls.add("http://127.0.0.1:" + FreePorts.next());
+        // At localhost, a single member does not listen for former peers before it founds its cluster.
+        peerUrls.add("http://localhost:" + FreePorts.next());
         return peerUrls.get(peerUrls.size() - 1);
     }
 

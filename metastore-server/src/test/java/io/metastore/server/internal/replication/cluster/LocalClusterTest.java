@@ -490,6 +490,7 @@ class LocalClusterTest {
                 .option(Flag.INITIAL_ADVERTISE_PEER_URLS, own)
                 .option(Flag.INITIAL_CLUSTER, "m1=" + own + ",m2=http://127.0.0.1:" + FreePorts.next())
                 .option(Flag.LISTEN_METRICS_URLS, "http://" + metrics)
+                .option(Flag.MEMBERSHIP_CHECKS, "false") // founds the cluster without m2
                 .build();
         FutureTask<MetaStoreServer> start = new FutureTask<>(alone::start);
         Thread starter = new Thread(start, "starter");

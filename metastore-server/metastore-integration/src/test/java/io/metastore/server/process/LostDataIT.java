@@ -11,9 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** All members were down, and the first that comes back has lost its data. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
@@ -23,8 +24,9 @@ class LostDataIT {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
     /** This member and the next to start would form a quorum that may lack acknowledged writes. */
-    @Test
-    void memberWithLostDataJoinsNoQuorumEvenIfItStartsFirst(@TempDir Path directory) throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void memberWithLostDataJoinsNoQuorumEvenIfItStartsFirst(boolean checks, @TempDir Path directory) throws Exception {
         Program program = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
         try (ProcessCluster cluster = new ProcessCluster(program, directory, 3).start()) {
             put(cluster.member(0));
@@ -32,9 +34,12 @@ class LostDataIT {
             ProcessMember lost = cluster.member(0);
             Files.move(lost.dataDir(), directory.resolve("lost"));
 
-            lost.launch();
+            lost.runBy(program.withFlags("--membership-checks=" + checks)).launch();
             Path raft = lost.dataDir().resolve("member/raft");
-            Eventually.await(TIMEOUT, () -> "the member starts Raft without reaching a peer", () -> Files.exists(raft));
+            Eventually.await(
+                    TIMEOUT,
+                    () -> "the member waits for its peers, or without the checks starts Raft",
+                    () -> checks ? lost.logOfThisStart().contains("have not confirmed") : Files.exists(raft));
             cluster.member(1).launch();
 
             Eventually.await(TIMEOUT, () -> "the member exits; log tail:\n" + lost.logTail(), () -> !lost.isAlive());

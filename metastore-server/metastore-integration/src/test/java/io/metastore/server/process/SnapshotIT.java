@@ -238,7 +238,8 @@ class SnapshotIT {
         try (ProcessMember member = member(Binaries.metastore(), "restored")) {
             assertThat(restore("metastore", member, copy).error())
                     .isEqualTo("Error: snapshot missing hash but --skip-hash-check=false");
-            assertThat(restore("metastore", member, copy, "--skip-hash-check").exitCode())
+            assertThat(restore("metastore", member, copy, "--skip-hash-check", "--bump-revision=0")
+                            .exitCode())
                     .isZero();
 
             member.start();

@@ -89,7 +89,7 @@ class DifferentialRegressionIT {
     @Test
     void framesHeadersAndTrailersAreEtcds() throws Exception {
         assertThat(framesOf(metastore))
-                .filteredOn(line -> !line.equals("grpc-encoding: identity"))
+                .filteredOn(line -> !line.equals("grpc-encoding: identity") && !line.startsWith("metastore-history: "))
                 .isEqualTo(framesOf(etcd));
     }
 

@@ -198,7 +198,7 @@ class ContinuousBackupIT {
 
     @Test
     void runbookUndoesAnAccidentalDelete() throws Exception {
-        String page = Files.readString(Path.of("../docs/operations/continuous-backup.md"));
+        String page = Files.readString(Path.of("../docs/operations/restore.md"));
         Program program = Binaries.metastore().withFlags("--backup-dir=" + shared(), "--backup-interval=200ms");
         try (ProcessMember member = new ProcessMember(program, directory.resolve("data")).start()) {
             etcdctl(member, "put", "/app/a", "two\nlines");

@@ -80,7 +80,8 @@ jobs:
           name: reports-macos
           path: '**/target/*-reports/'
 
-  # One job for each execution of the nightly profile. docs/testing.md has their durations.
+  # One job for each execution of the nightly profile. Minutes on two cores: three up to 120, mistakes 47, failpoints, conditions
+  # and five about 35 each, mutants 9, and long, one and upgrade under 5 each. The others were not measured.
   nightly:
     if: github.event_name == 'schedule' || inputs.nightly-seed
     runs-on: ubuntu-24.04

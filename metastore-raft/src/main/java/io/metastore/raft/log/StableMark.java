@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * A file that records how far the log was durable at some time: the log may be longer, never shorter.
  *
  * <p>Two slots are written in turn, so that a torn write leaves the older mark.
+ *
+ * <p>A slot has 512 bytes. Its fields are magic, sequence, segment ID, offset and last index, of 8 bytes each, and a
+ * CRC32C.
  */
 final class StableMark implements AutoCloseable {
 

@@ -47,6 +47,8 @@ import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
 /**
  * Reads PEM files in every form that etcd accepts: certificates, private keys as PKCS#8, PKCS#1 or SEC 1, and public keys
  * alone or in a certificate. Bouncy Castle converts between the encodings; the keys themselves are the JDK's.
+ *
+ * <p>Bouncy Castle's PEM parser cannot replace this class, because it decides by a block's label, which Go ignores.
  */
 public final class Pem {
     private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");

@@ -12,6 +12,9 @@ import java.util.OptionalLong;
 /**
  * A property of the machine or network that lasts for a whole run; faults happen on top of it. {@code -Dcondition=NAME}
  * selects one for every {@link ProcessMember}.
+ *
+ * <p>Slow fsyncs need a C compiler, and strace for etcd. A slow link is a proxy on each advertised port, which the
+ * harness's own clients bypass.
  */
 public enum Condition {
     NONE,

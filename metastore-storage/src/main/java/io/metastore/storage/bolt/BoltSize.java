@@ -7,6 +7,8 @@ import java.util.function.Supplier;
  * <p>A tree has one root, above its leaves or above one level of branches. A leaf is written when it reaches {@link
  * #LEAF_BYTES}, and wastes at most one page. A leaf that ends at a given byte therefore always fits
  * by a known page ({@link #pagesUpTo}).
+ *
+ * <p>A bbolt file names its root page and total length at its start, and a stream cannot go back to fill them in.
  * @param bytes the total size of all elements, keys and values
  * @param longestKey the length of the longest key
  */

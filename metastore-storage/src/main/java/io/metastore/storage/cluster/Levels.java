@@ -16,7 +16,17 @@ import java.util.function.BinaryOperator;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The members' profiles, and the {@link FeatureLevel} and capacity that follow from them. Immutable. */
+/**
+ * The members' profiles, and the {@link FeatureLevel} and capacity that follow from them. Immutable.
+ *
+ * <p>A member accepts no level below 4, but that minimum bounds only what it proposes and marks. Stored data can still
+ * name levels 1 to 3, an import begins at level 2, and all releases must apply a log alike. The level that the stored
+ * profiles give is therefore low until every member has published its profile. Commands of level 4 do not wait for
+ * that, but the history ID does.
+ *
+ * <p>The stored profiles can differ between members in data from below level 3, so their row is left out of hashes and
+ * snapshots. Each command carries all profiles with their versions, and applying it keeps the newer of each.
+ */
 public final class Levels {
     // Two members can choose the same version, so the content breaks ties.
     private static final Comparator<MemberProfile> PROFILE_ORDER = Comparator.comparingLong(MemberProfile::getVersion)

@@ -14,6 +14,9 @@ import org.slf4j.LoggerFactory;
  * A dictionary per file compresses across similar values, as a large block would, but a read still decompresses little more
  * than its own value. All levels use one algorithm, so that RocksDB can move a flushed file down without rewriting it.
  * Thread-safe.
+ *
+ * <p>900 pods of 9.6 KB from kube-apiserver 1.34, in blocks of 8 KiB, shrink by a factor of 2.3 with LZ4, 2.8 with
+ * Zstandard, and 4.8 with a dictionary. Blocks of 32 KiB without a dictionary reach 3.9.
  */
 final class HistoryCompression {
     /** As much as the Raft log can hold between two snapshots. */

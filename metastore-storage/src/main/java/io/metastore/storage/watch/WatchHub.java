@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every event is delivered exactly once. The store's history is the source of truth, and live batches are an
  * optimization, so a slow client blocks nobody, loses no events and uses bounded memory. See
- * {@code docs/internals/watches.md}.
+ * {@link WatcherStates}.
  *
  * <p>Only the table of event loops is locked. Call {@code published}, {@code compacted} and {@code reset} on the apply
  * thread, and {@code open} and all {@link StreamWatches} methods on the stream's event loop.

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 
 /**
  * Makes every state transition and cursor move of one event loop's watchers, and indexes the synced ones.
- * {@code docs/internals/watches.md} draws the states. Confined to the event loop.
+ * Confined to the event loop.
  *
  * <p>A watcher receives each revision once, because one task both moves its cursor and compares it with this loop's
  * {@link #revision}:
@@ -25,6 +25,28 @@ import java.util.function.Consumer;
  *  22     23    SYNCED   the cursor has passed the loop, so batch 23 arrives live
  *  25     25    WAITING  the outbox rejects 25; the watcher reads it again when the client has made space
  * }</pre>
+ *
+ * <p>A watcher's cursor is the first revision that it has not queued for its client. Any state can change to CLOSED.
+ *
+ * <pre>{@code
+ *                 create
+ *                    |
+ *                    v        history is compacted, or
+ *      +--------> READING ---------------------------------> COMPACTED
+ *      |           |   | ^    a revision is too large
+ *  gap |  +--------+   | |
+ *      |  | caught up  | | the client has read
+ *      |  |  outbox full |
+ *      |  v            v |
+ *     SYNCED -------> WAITING
+ *          outbox full
+ * }</pre>
+ *
+ * <p>A gap is a run of revisions whose events the loop did not receive, because its inbox overflowed, a batch was too
+ * large for the heap or a Raft snapshot was installed.
+ *
+ * <p>History can be ahead of the loop. A watcher that has read up to revision 105 while the loop is at 103 skips the
+ * live batches of 104 and 105. It can go from WAITING straight to SYNCED, because it has nothing left to read.
  */
 final class WatcherStates {
     private final WatchHistory history;

@@ -12,8 +12,12 @@
  * catch-up thread                        CatchUp <-- WatchHistory
  * }</pre>
  *
- * <p>{@code WatcherStates} shows why each event arrives exactly once. A revision that is too large for the heap takes the
- * {@code LargeRevision} classes instead. {@code docs/internals/watches.md} has the states and the limits.
+ * <p>{@code WatcherStates} shows why each event arrives exactly once. A revision that is too large for the heap goes
+ * through {@code LargeRevisionReader}, {@code LargeRevisionScan}, {@code LargeRevisionSender} instead.
+ *
+ * <p>A synced watcher receives one response per revision, as in etcd. Catch-up merges whole revisions into responses of
+ * up to 1 MiB. A watcher has received all events up to a complete response's header revision, so a client can resume
+ * after it.
  */
 @NullMarked
 package io.metastore.storage.watch;

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  *       leader has compacted entry 20.
  *   <li>A term has one leader (Raft, 5.2). The entries of term 4 from a second leader are other entries.
  * </ul>
+ *
+ * <p>The leader's elections come from the {@code ElectionLog}. This check saves the data of the member that exits. It
+ * cannot stop the other members, which serve on without the lost writes.
  */
 public final class LeaderCheck {
     /** A field number that jraft's messages do not use. */

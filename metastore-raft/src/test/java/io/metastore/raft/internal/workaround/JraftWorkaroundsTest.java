@@ -47,7 +47,7 @@ class JraftWorkaroundsTest {
                         .getCodeSource()
                         .getLocation()
                         .getPath())
-                .as("review docs/internals/dependency-workarounds.md before changing this version")
+                .as("review the list in package-info.java before changing this version")
                 .endsWith("/jraft-core-1.4.1.jar");
     }
 

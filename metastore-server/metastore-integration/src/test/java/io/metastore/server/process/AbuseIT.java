@@ -73,6 +73,9 @@ import org.junit.jupiter.api.parallel.Isolated;
  *
  * <p>A normal build runs a tenth of each load. {@code -Dslow} runs the full load, waits for the member's timeouts and
  * checks latencies.
+ *
+ * <p>The full load needs 20,000 file descriptors. The floods come from 127.0.0.1, so the per-address limits do not
+ * apply.
  */
 @Isolated("It measures how another client is served")
 @Timeout(value = 12, unit = TimeUnit.MINUTES)

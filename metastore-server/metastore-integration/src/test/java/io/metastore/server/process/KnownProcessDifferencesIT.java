@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The differences from etcd that docs/compatibility.md promises, and that need the packaged server. */
+/** The differences from etcd that docs/compatibility.md and the tests' README list, and that need the packaged server. */
 @Tag("compat")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class KnownProcessDifferencesIT {

@@ -12,6 +12,12 @@ import java.util.function.LongSupplier;
  * <p>Suppose that m1 was the only initial member, and m2 was added later. If m1 loses its disk, it founds a new cluster
  * and serves at once, so it has data again. Its loss shows when m2, which the new member list lacks, reports that m1
  * has served.
+ *
+ * <p>Such a member rejects the caller, and stops only within its first minute. A later caller may belong to an
+ * abandoned cluster, and the new data may matter by then, so {@code RelatedClusters} decides.
+ *
+ * <p>A new cluster waits a full election timeout before its first election, where etcd shortens the wait. Members that
+ * were added later redial every second, so they can report the loss before empty initial members elect a leader.
  */
 public final class DataLossDetector {
 

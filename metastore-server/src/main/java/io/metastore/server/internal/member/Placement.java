@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It does no I/O and reads no clock. Times are in milliseconds. Only the methods that event loops call are
  * thread-safe.
+ *
+ * <p>A poll of its own URL is not enough, because a host can resolve its own name to a loopback address. That is why a
+ * peer's handshake also counts, if it says that the peer has dialed the listed URL.
  */
 class Placement implements PollLoop.Rules {
     /**

@@ -15,6 +15,9 @@
  * <p>The rules see every server as a {@code MemberReport}. {@code PeerResponses} converts it to and from the wire.
  *
  * <p>{@code startup} runs the phases of a start and connects all components. {@code metrics} binds them to metric names.
+ *
+ * <p>The code says "history" for what the manual calls a timeline. {@code docs/internals/membership.md} explains how
+ * the rules work together.
  */
 @NullMarked
 package io.metastore.server.internal.member;

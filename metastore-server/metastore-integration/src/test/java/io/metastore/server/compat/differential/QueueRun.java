@@ -73,7 +73,7 @@ final class QueueRun {
         List<KeyValue> queue = keys(name);
         Optional<KeyValue> own = in(queue, key);
         if (own.isPresent() && own.get().getVersion() == 1) {
-            // MetaStore would rewrite the key for the repeated call, and etcd would not (docs/compatibility.md).
+            // MetaStore would rewrite the key for the repeated call, and etcd would not.
             run.call(Rpc.of(
                     KVGrpc.getPutMethod(),
                     PutRequest.newBuilder()

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
  * chosen by the seed. {@code -Dfailpoints=all} uses every failpoint in each round, and
  * {@code -Dfailpoints=VOTE_WRITTEN,LOG_RESET} the named ones, both on three members. An unreached failpoint fails the
  * run.
+ *
+ * <p>There are no failpoints in auth, lease checkpoints or restore, and none injects an error.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
 @Tag("faults")

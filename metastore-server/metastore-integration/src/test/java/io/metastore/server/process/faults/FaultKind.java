@@ -3,6 +3,8 @@ package io.metastore.server.process.faults;
 /**
  * The faults for a three-member cluster. The leader is determined at injection time. A kill, partition or power cut
  * that hits one of three members hits two of five, except in {@link CombinedFaults}.
+ *
+ * <p>Bit flips spare the last frame of the Raft log, because recovery cannot tell corruption there from a torn write.
  */
 enum FaultKind {
     KILL_LEADER,

@@ -26,6 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dfaults.clients=5} and {@code -Dfaults.watches=3} apply per member. {@code -Dfaults.java} sets the members' JVM
  * options. {@code -Dfaults.report=file} also writes the summary to a Markdown file. The voters have different leader
  * priorities, unless {@code -Dfaults.equalPriorities} is set.
+ *
+ * <p>A seed repeats the schedule, but not elections or client timing. A run of a single round applies its full load
+ * only as each fault begins, unless {@code -Dfaults.eased=false} is set. After a violation, the data and logs remain in
+ * the directory that the run prints. Members run with assertions enabled, and a failed one aborts the JVM so that no
+ * code can swallow it.
+ *
+ * <p>Another program that creates a mount namespace can keep a loop disk from being remounted.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
 @Tag("faults")

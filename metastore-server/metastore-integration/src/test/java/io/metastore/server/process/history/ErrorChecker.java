@@ -21,6 +21,17 @@ import java.util.stream.Collectors;
  * only if its time was sufficient. That time is measured in the {@linkplain TimedCall#REFERENCE reference writes} that
  * the member completed meanwhile, so it adapts to slow disks, slow links and elections. A member that hangs completes
  * none, so its stalls are bounded separately, by the clock and the state of the {@link Machine}.
+ *
+ * <p>Outside a fault and its recovery, no call may fail. During a kill, pause, isolation, planned stop or leadership
+ * transfer, no call may fail on a member that keeps its quorum. Only these cases are excused:
+ *
+ * <ul>
+ *   <li>A fault hit the call's member, or the member installed a Raft snapshot while the write was pending.
+ *   <li>The call's timeout was too short.
+ *   <li>No leader served within the request timeout, during a fault.
+ *   <li>The machine was starved of CPU or disk time, which also raises the thresholds.
+ *   <li>The leader changed in an etcd cluster, which makes no such promise.
+ * </ul>
  */
 public final class ErrorChecker {
 

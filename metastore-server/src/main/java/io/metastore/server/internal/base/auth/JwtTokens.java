@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * server/auth/jwt.go). The algorithm is the configured one, whatever a token's header says.
  * <p>A token carries the auth revision at which it was issued, and is rejected as stale after any
  * change of users or roles.
+ *
+ * <p>jose4j signs with the JDK's providers. nimbus-jose-jwt does not fit: it rejects shared secrets shorter than the
+ * hash, which etcd accepts, and needs Tink for EdDSA.
  */
 public final class JwtTokens implements Tokens {
     /** Verified tokens are cached, because checking a signature takes longer than serving a request. */

@@ -18,6 +18,13 @@ import org.slf4j.LoggerFactory;
  * Limits the share of the apply thread that one {@link WriteWindow} may use while the local engine stalls or another voter
  * lags, before the clients of that member time out. It polls the voters only while the write load is high enough to be
  * limited. Thread-safe.
+ *
+ * <p>The leader needs only a quorum, so heavy writers could otherwise leave a slower voter ever further behind. A voter
+ * lags if its apply is more than a heartbeat interval late, not counting its own fsyncs.
+ *
+ * <p>Pacing is bounded, so that one broken member cannot slow the cluster for good. A write is delayed by at most a
+ * quarter of its timeout. A voter that has used up its allowance is ignored until it has caught up, and fails
+ * {@code /readyz} once its reads time out.
  */
 public final class WritePacer {
     /** A connection that uses less of the apply thread is never slowed. */

@@ -14,6 +14,14 @@ import org.jspecify.annotations.Nullable;
  * <p>The window is measured in apply time: one slice, plus the round trip to disks and peers. It grows by any time that
  * the apply thread idles, so a slow link, a stall or an election does not close it. While the {@link WritePacer} limits
  * its share of the apply thread, it also delays writes, but never for long enough to fail them.
+ *
+ * <p>Small writes have their own window, and overtake the large ones that wait. That is allowed because, as in etcd,
+ * concurrent calls have no order.
+ *
+ * <p>The window pays when the apply thread is the bottleneck. Beside 200 transactions in flight that each compare a
+ * range of 5,000 keys, it lowered another client's update p99 from about 350 ms to 120 to 250 ms, and cost a fifth of
+ * the heavy client's throughput (two rounds, on two cores). When all threads wait for the CPU, the apply thread idles
+ * and the window opens, so it changes little.
  */
 public final class WriteWindow {
     /** The backlog that a connection may put in front of the others, and the interval at which waiting writes are checked. */

@@ -17,6 +17,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Compares the standby with its source, and follows the source's compactions. A small store is compared by HashKV, which
  * also covers history, and any other in {@link Pages}. Thread-safe.
+ *
+ * <p>A hash depends on the compact revision. So this requests the source's current hash, which is never cached, and
+ * computes its own with the source's compact revision. Neither side hashes tombstones at that revision, because etcd
+ * keeps them only since 3.5.16.
  */
 final class Verifier {
     private static final Logger LOG = LoggerFactory.getLogger(Verifier.class);

@@ -23,6 +23,9 @@ import javax.naming.directory.InitialDirContext;
  * Blocking SRV and reverse lookups that behave like Go's resolver. JNDI ignores the search list, and {@link InetAddress}
  * returns only one name per address.
  *
+ * <p>dnsjava 3.7.1 is no substitute: it returns one name per address, ends the search at a name that exists without SRV
+ * records, and leaves a thread running after an embedded member closes.
+ *
  * @param servers in JNDI syntax, such as {@code dns://10.0.0.1:53}
  * @param directory holds the files {@code hosts} and {@code resolv.conf}; either may be absent
  */

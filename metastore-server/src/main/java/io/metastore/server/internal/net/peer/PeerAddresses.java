@@ -11,6 +11,9 @@ import java.util.stream.Stream;
 /**
  * The peer URLs of members: those in the member list or, for a member that is not in it yet, those that it has sent
  * itself or that {@code --initial-cluster} has. Thread-safe.
+ *
+ * <p>While a joining or forced member replays its log, it passes through earlier member lists. It dials none of those
+ * members, because they may be running as another cluster.
  */
 final class PeerAddresses {
     private final Map<Long, List<URI>> hints = new ConcurrentHashMap<>();

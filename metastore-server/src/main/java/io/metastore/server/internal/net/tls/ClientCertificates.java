@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks whether a client's certificate is revoked and has an allowed name. Its chain, dates and usage were verified in the
  * handshake (etcd: client/pkg/transport/listener.go, listener_tls.go).
+ *
+ * <p>The check follows every handshake, so a revoked client cannot get in by resuming an earlier session.
  */
 final class ClientCertificates {
     private final RevocationList revoked;

@@ -13,6 +13,8 @@ import java.util.function.LongPredicate;
 /**
  * Plans single-step changes from the Raft configuration to the committed member list. A new voter stays a Raft learner
  * until it has caught up, so adding a member that never starts cannot cost the quorum.
+ *
+ * <p>A learner is not promoted during the transfer of a Raft snapshot, because jraft would restart the transfer.
  */
 final class ConfChangePlanner {
 

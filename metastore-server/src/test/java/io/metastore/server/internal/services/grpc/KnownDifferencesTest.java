@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The differences from etcd that docs/compatibility.md promises, and that no test of a single service shows on a member. */
+/** The differences from etcd that docs/compatibility.md and the tests' README list, and that no test of a single service shows on a member. */
 @Timeout(60)
 @Tag("long")
 @Tag("member")

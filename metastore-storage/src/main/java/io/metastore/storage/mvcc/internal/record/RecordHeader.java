@@ -7,6 +7,8 @@ import io.metastore.storage.mvcc.Revision;
  * kind, and the revision and KeyValue length of the key's previous record.
  * <p>Format: flags, main, sub and, if there is a superseded record, its main, sub and length.
  * Numbers are varints.
+ *
+ * <p>The flags are 1 for a tombstone, 2 if it supersedes a record, 4 if it creates the key, and 8 for metadata only.
  */
 public record RecordHeader(
         long main,

@@ -29,6 +29,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>For example, revision 9 is published, and a crash follows two chunks of revision 10. The marker holds (9, 2), so
  * {@link #rollBack} undoes the history above 9, newest first, and then applies undo records 1 and 0.
+ *
+ * <p>Resuming after a crash would need a stored position within every kind of command. Ingesting table files at once
+ * would need an external sort, a second read path for the transaction's own writes, and another implementation for the
+ * memory engine.
  */
 final class Staging {
     private static final Logger LOG = LoggerFactory.getLogger(Staging.class);

@@ -17,6 +17,15 @@ import org.slf4j.LoggerFactory;
 /**
  * The member's newest {@link Chain} from before a restart. Extending it saves a full snapshot and leaves no gap.
  *
+ * <p>The member must first prove that it has applied the end of the chain. Its data directory could have been rolled
+ * back, and then have other entries at the same indexes. Either proof is enough:
+ *
+ * <ul>
+ *   <li>Its Raft log has the same sequence number at the index of the chain's end.
+ *   <li>If the log cannot tell, {@code member/backup-position} holds the chain's end position. The member overwrites
+ *       this file after each increment, so an earlier copy of the data directory does not match.
+ * </ul>
+ *
  * @param chain starts at the end of the last intact increment
  * @param extensible whether its files allow more increments
  */

@@ -23,6 +23,13 @@ import org.jspecify.annotations.Nullable;
  * The backup {@link Chain}s of all members that applied one Raft log. A restore or a rolled-back data directory starts
  * a new timeline. Cluster IDs and indexes repeat after either, so chains are matched by the random IDs of their
  * entries and by their recorded {@link Lineage}. Chains without such evidence stay in separate timelines.
+ *
+ * <p>Two chains that overlap are in one timeline if they have the same entry at their last common index. Otherwise they
+ * need the same lineage or a {@code 00-peer-} marker, and index, term, revision and time must all advance from one to
+ * the other.
+ *
+ * <p>A restore records the lineage of its snapshot as {@code parent}. The timeline with that lineage is then the parent
+ * of the new one, unless several timelines share the lineage because a data directory was cloned.
  */
 final class Timeline {
     private static final long MAX_CLOCK_SKEW_MILLIS = 60_000;

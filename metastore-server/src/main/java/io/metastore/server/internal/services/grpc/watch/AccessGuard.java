@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The apply thread checks the watched ranges at each change, so a later grant cannot hide a revocation from the stream's lane.
  * The guard keeps no permissions, because a copy for each stream would outgrow the heap.
+ *
+ * <p>A change marks the stream as unchecked, and so does the install of a Raft snapshot. An unchecked stream rejects
+ * events as if its outbox were full, until its lane has canceled the watches that lost their permission. The others
+ * then resume at their cursors.
  */
 final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     private static final Map<EtcdError, WatchCancelReason> REASONS = Map.of(

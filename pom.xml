@@ -870,7 +870,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds sources, Javadoc and target/bom.json to each module. See docs/releasing.md. -->
+      <!-- Adds sources, Javadoc and target/bom.json to each module. See metastore-server/packaging/README.md. -->
       <id>release</id>
       <build>
         <plugins>

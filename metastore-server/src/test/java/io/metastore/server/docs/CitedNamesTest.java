@@ -23,6 +23,7 @@ class CitedNamesTest {
             Pattern.compile("@?(?:[a-z]\\w*\\.)*([A-Z]+[a-z]\\w*)(?:[.#](\\w+))?(?:\\(.*\\))?");
     private static final Pattern DECLARATION = Pattern.compile(
             "(?:\\b(?:class|interface|record|enum|message|service|rpc) |import (?!io\\.metastore)[\\w.]+\\.)([A-Z]\\w*)");
+    private static final Pattern JAVADOC_CODE = Pattern.compile("\\{@code[\\s*]+([A-Z][\\w.]*)}");
     private static final Pattern PACKAGE =
             Pattern.compile("(?:io\\.metastore\\.)?((?:api|raft|storage|server|bench)(?:\\.[a-z]\\w*)+)");
 
@@ -37,6 +38,17 @@ class CitedNamesTest {
         assertThat(Page.current().stream().flatMap(page -> page.inlineCode()
                         .filter(CitedNamesTest::isMissing)
                         .map(name -> page + ": " + name)))
+                .isEmpty();
+    }
+
+    /** These files hold the lists of workarounds, and the maps of their packages. */
+    @Test
+    void classesCitedByPackageDescriptionsExist() {
+        String descriptions = Repository.read(Repository.sources("src/main", "package-info.java"));
+
+        assertThat(JAVADOC_CODE.matcher(descriptions).results().map(name -> name.group(1)))
+                .isNotEmpty()
+                .filteredOn(CitedNamesTest::isMissing)
                 .isEmpty();
     }
 
@@ -60,7 +72,7 @@ class CitedNamesTest {
 
     @Test
     void everyCompatibilityRowCitesATest() {
-        assertThat(rows("docs/compatibility.md", "| Tests |"))
+        assertThat(rows("metastore-server/src/test/README.md", "| Tests |"))
                 .hasSizeGreaterThan(50)
                 .allMatch(row -> row.matches(".*(Test|IT)` \\|"));
     }

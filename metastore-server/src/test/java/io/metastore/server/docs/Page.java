@@ -14,9 +14,12 @@ record Page(Path file, String text) {
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
+    private static final List<String> OUTSIDE_DOCS =
+            List.of("README.md", "metastore-server/packaging/README.md", "metastore-server/src/test/README.md");
 
     static List<Page> all() {
-        return Stream.concat(Stream.of(Repository.ROOT.resolve("README.md")), Repository.files("docs", ".md").stream())
+        return Stream.concat(
+                        OUTSIDE_DOCS.stream().map(Repository.ROOT::resolve), Repository.files("docs", ".md").stream())
                 .map(Page::read)
                 .toList();
     }

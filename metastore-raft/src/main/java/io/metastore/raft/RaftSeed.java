@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Creates the Raft files for a state that no log produced, such as a restored backup: a snapshot, a log that starts
@@ -37,6 +39,19 @@ public final class RaftSeed {
     public static boolean isInFirstTerm(Path dir) throws IOException {
         Vote vote = Vote.read(Directories.meta(dir));
         return vote != null && vote.term() == 1;
+    }
+
+    /** The directory that {@link State#save} has written, while a seeded member has known no leader. */
+    public static Optional<Path> unusedState(Path dir) throws IOException {
+        if (!isInFirstTerm(dir)) {
+            return Optional.empty();
+        }
+        try (Stream<Path> snapshots = Files.list(Directories.snapshot(dir))) {
+            return snapshots
+                    .filter(path -> path.getFileName().toString().startsWith(Snapshot.JRAFT_SNAPSHOT_PREFIX))
+                    .findFirst()
+                    .map(snapshot -> snapshot.resolve(STATE));
+        }
     }
 
     /**

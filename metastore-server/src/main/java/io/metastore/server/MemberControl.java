@@ -5,6 +5,7 @@ import io.metastore.server.internal.member.startup.StoreAdmin;
 import io.metastore.server.internal.replication.Replica;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.Set;
 
 /**
@@ -59,6 +60,11 @@ public final class MemberControl {
     /** See {@link MetaStoreServer.Builder#tracing}. Call it before the start. */
     public void setTracing(OpenTelemetryTracing tracing) {
         server.setTracing(tracing);
+    }
+
+    /** Makes a new cluster start from a snapshot file instead of empty. Call it before the start. */
+    public void setBackup(Path file) {
+        server.setBackup(file);
     }
 
     /** Replaces the peer URLs that the member cannot connect to. */

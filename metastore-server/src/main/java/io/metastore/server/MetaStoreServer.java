@@ -54,6 +54,7 @@ public final class MetaStoreServer implements AutoCloseable {
     private final FatalHandler onFatal;
     private volatile @Nullable MeterRegistry meters;
     private volatile @Nullable Object openTelemetry;
+    private volatile @Nullable Path backup;
     private final InjectedFaults faults = new InjectedFaults();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
     private final AtomicBoolean removed = new AtomicBoolean();
@@ -123,7 +124,7 @@ public final class MetaStoreServer implements AutoCloseable {
             throw new StartException("the server was closed before it started");
         }
         member = RunningMember.start(
-                config, new HostHooks(reaction, this::removed, closing, faults, meters, openTelemetry));
+                config, new HostHooks(reaction, this::removed, closing, faults, meters, openTelemetry, backup));
     }
 
     /** Handles a fatal error. The caller may hold locks that the shutdown needs, so the shutdown gets its own thread. */
@@ -241,6 +242,15 @@ public final class MetaStoreServer implements AutoCloseable {
 
     void setTracing(OpenTelemetryTracing tracing) {
         openTelemetry = tracing.openTelemetry();
+    }
+
+    void setBackup(Path file) {
+        if (config.initialCluster().peerUrlsByName().size() > 1
+                && !config.initialCluster().automatic()) {
+            throw new IllegalArgumentException(
+                    "several members can start from a backup only with --initial-cluster-state=auto");
+        }
+        backup = file;
     }
 
     InjectedFaults faults() {

@@ -360,7 +360,8 @@ class EmbeddingTest {
             }
         };
         assertThatThrownBy(() -> RunningMember.start(
-                        config, new HostHooks((what, cause) -> {}, () -> {}, broken, new InjectedFaults(), null, null)))
+                        config,
+                        new HostHooks((what, cause) -> {}, () -> {}, broken, new InjectedFaults(), null, null, null)))
                 .hasCauseInstanceOf(LinkageError.class);
 
         RunningMember.start(
@@ -370,6 +371,7 @@ class EmbeddingTest {
                                 () -> {},
                                 new CompletableFuture<>(),
                                 new InjectedFaults(),
+                                null,
                                 null,
                                 null))
                 .close();

@@ -78,7 +78,12 @@ public final class MemoryEngine implements KvEngine {
 
     @Override
     public void checkpoint(Path directory) {
-        try (EngineSnapshot content = snapshot()) {
+        checkpointOf(this, directory);
+    }
+
+    /** Writes any engine's content as a checkpoint that needs no RocksDB. */
+    public static void checkpointOf(KvEngine engine, Path directory) {
+        try (EngineSnapshot content = engine.snapshot()) {
             MemoryDump.write(content, directory);
         }
     }
@@ -171,7 +176,7 @@ public final class MemoryEngine implements KvEngine {
         } catch (LinkageError missing) {
             throw new EngineException(
                     checkpoint
-                            + " was written by the rocksdb storage engine: add the dependency org.rocksdb:rocksdbjni, which the memory engine needs to convert it",
+                            + " was written by the rocksdb storage engine: add the dependency org.rocksdb:rocksdbjni, which the memory engine needs to convert it, or start from a backup with restoreFrom",
                     missing);
         }
     }

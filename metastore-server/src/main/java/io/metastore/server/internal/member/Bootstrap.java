@@ -11,6 +11,7 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.value.CertificateFiles;
 import io.metastore.server.config.value.UrlEquivalence;
 import io.metastore.server.data.StartException;
+import io.metastore.server.data.StartException.Kind;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -267,10 +269,14 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
 
     /** The error for a member that has served before but has no data. */
     public static StartException dataIsGone(long member) {
-        return new StartException(String.format(
-                Locale.ROOT,
-                "member %x has already been bootstrapped: its data is gone; remove it and add it again",
-                member));
+        String message = "member " + Long.toHexString(member)
+                + " has already been bootstrapped: its data is gone; remove it and add it again";
+        return new StartException(Kind.DATA_LOST, message, null);
+    }
+
+    /** The error for a member that its cluster has removed. */
+    public static StartException removed(@Nullable Throwable cause) {
+        return new StartException(Kind.REMOVED, StopRules.REMOVED, cause);
     }
 
     private static List<URI> others(InitialCluster cluster, List<URI> mine) {

@@ -85,7 +85,7 @@ public final class BootstrapDriver implements AutoCloseable {
                 if (config.forceNewCluster() && exit.mark() != StopMark.LOST) {
                     driver.warnOfIgnoredFlag();
                 }
-                throw new StartException(exit.reason());
+                throw exit.failure();
             }
             return driver;
         } catch (StartException | IOException | RuntimeException failure) {
@@ -151,7 +151,7 @@ public final class BootstrapDriver implements AutoCloseable {
         BootstrapStep step = loop.run(first, machine, "waiting to found or join a cluster");
         if (step instanceof Exit exit) {
             exit.mark().store(data, exit.reason());
-            throw new StartException(exit.reason());
+            throw exit.failure();
         }
         if (!data.isFounded()) {
             Files.deleteIfExists(StopMark.LOST.fileIn(data)); // without an identity, it only forbids founding
@@ -166,6 +166,25 @@ public final class BootstrapDriver implements AutoCloseable {
             warnOfIgnoredFlag();
         }
         return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), forced);
+    }
+
+    /** Creates a member's files in a data directory that is empty and not locked. */
+    public interface Restore {
+        void run() throws StartException;
+    }
+
+    /** Like {@link #decide}, but runs the restore where that would found an empty cluster. */
+    public Decision decide(PollLoop loop, Restore restore) throws StartException, IOException, InterruptedException {
+        machine.foundFromBackup();
+        Decision decision = decide(loop);
+        if (decision.bootstrap().founders().isEmpty() || data.hasLog()) {
+            LOG.info("not restoring the backup, because this member or its cluster has data dir={}", config.dataDir());
+            return decision;
+        }
+        data.close();
+        restore.run();
+        data = DataDirectory.open(config.dataDir());
+        return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), false);
     }
 
     /**

@@ -15,6 +15,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,6 +86,9 @@ class BootstrapMachine implements PollLoop.Rules {
     /** The recent callers at the latest poll. */
     private Set<URI> calling = Set.of();
 
+    /** The other member that founds the cluster, if it starts from a backup. */
+    private @Nullable String restorer;
+
     private long listeningSince;
     private boolean foundNoData;
     private long joiningClusterId;
@@ -102,6 +106,18 @@ class BootstrapMachine implements PollLoop.Rules {
         return state;
     }
 
+    /**
+     * Makes the cluster start from a backup. The initial member with the lowest name founds it alone and the others join, so
+     * members that were given different files cannot diverge.
+     */
+    synchronized void foundFromBackup() {
+        restorer = flags.initial().stream()
+                .map(Member::name)
+                .min(Comparator.naturalOrder())
+                .filter(name -> !name.equals(flags.self().name()))
+                .orElse(null);
+    }
+
     /** The first step. */
     synchronized BootstrapStep open() {
         Identity stored = disk.identity;
@@ -117,16 +133,16 @@ class BootstrapMachine implements PollLoop.Rules {
         }
         if (flags.waitsToFound() && stored == null && empty) {
             return disk.mark == StopMark.LOST
-                    ? exit(new Exit(
+                    ? exit(Exit.dataLost(
                             StopMark.LOST,
-                            StopRules.dataIsGone(flags.self().id())
-                                    + ". To found a new cluster anyway, move its data directory aside"))
+                            flags.self().id(),
+                            ". To found a new cluster anyway, move its data directory aside"))
                     : keepWaiting(List.of(), "");
         }
         return switch (mark) {
             case NONE -> run(new Resume(false));
-            case LOST -> exit(new Exit(mark, StopRules.dataIsGone(stored == null ? 0 : stored.memberId())));
-            case REMOVED -> exit(new Exit(mark, StopRules.REMOVED));
+            case LOST -> exit(Exit.dataLost(mark, stored == null ? 0 : stored.memberId(), ""));
+            case REMOVED -> exit(Exit.removed(mark));
             case SUPERSEDED -> exit(Exit.mismatch(mark, "a history that other members have not continued"));
         };
     }
@@ -222,6 +238,9 @@ class BootstrapMachine implements PollLoop.Rules {
                                     ? ""
                                     : ". Start them, or set --membership-checks=false to found the cluster without them"));
         }
+        if (restorer != null) {
+            return keepWaiting(List.of(), "member " + restorer + " has not restored the backup yet");
+        }
         return notListened.isPresent() ? keepWaiting(List.of(), notListened.get()) : found();
     }
 
@@ -294,7 +313,7 @@ class BootstrapMachine implements PollLoop.Rules {
         StopMark mark = alone ? StopMark.LOST : StopMark.NONE;
         if (!entries.isEmpty()) {
             boolean serves = cluster.stream().anyMatch(MemberReport::serving);
-            return exit(new Exit(mark, StopRules.dataIsGone(flags.self().id()) + (serves ? "" : QUORUM_LOSS)));
+            return exit(Exit.dataLost(mark, flags.self().id(), serves ? "" : QUORUM_LOSS));
         }
         return exit(new Exit(
                 mark,

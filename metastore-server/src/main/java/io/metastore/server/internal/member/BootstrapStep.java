@@ -1,6 +1,8 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.api.peer.MembersRequest;
+import io.metastore.server.data.StartException;
+import io.metastore.server.data.StartException.Kind;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import java.net.URI;
@@ -66,10 +68,28 @@ sealed interface BootstrapStep {
     record RefuseWrites(String reason) implements BootstrapStep {}
 
     /** Stores the mark and exits. No other file changes. */
-    record Exit(StopMark mark, String reason) implements BootstrapStep {
+    record Exit(Kind kind, StopMark mark, String reason) implements BootstrapStep {
+        Exit(StopMark mark, String reason) {
+            this(Kind.OTHER, mark, reason);
+        }
+
+        static Exit removed(StopMark mark) {
+            return new Exit(Kind.REMOVED, mark, StopRules.REMOVED);
+        }
+
+        /** @param advice appended to the message */
+        static Exit dataLost(StopMark mark, long member, String advice) {
+            return new Exit(Kind.DATA_LOST, mark, Bootstrap.dataIsGone(member).getMessage() + advice);
+        }
+
+        StartException failure() {
+            return new StartException(kind, reason, null);
+        }
+
         /** @param has what this member has, and its peers or another cluster lack */
         static Exit mismatch(StopMark mark, String has) {
             return new Exit(
+                    Kind.HISTORY_MISMATCH,
                     mark,
                     "history mismatch: this member has " + has + ". Its keys and log are unchanged, and may be the only"
                             + " copy of some writes. Stop the members and compare them with metastore inspect. To keep this"

@@ -98,7 +98,7 @@ public final class MemberAttributesPublisher {
                 if (outcome instanceof Outcome.Rejected rejected) {
                     if (rejected.error() == EtcdError.MEMBER_NOT_FOUND) {
                         awaitRemoval();
-                        throw new StartException("the member has been permanently removed from the cluster");
+                        throw Bootstrap.removed(null);
                     }
                     throw new StartException(
                             "cannot publish this member: " + rejected.error().text());
@@ -106,7 +106,7 @@ public final class MemberAttributesPublisher {
                 return;
             } catch (ExecutionException | TimeoutException failure) {
                 if (removed.getAsBoolean()) {
-                    throw new StartException("the member has been permanently removed from the cluster", failure);
+                    throw Bootstrap.removed(failure);
                 }
                 if (closing.getAsBoolean()) {
                     throw new StartException("the member stopped before it published its attributes", failure);

@@ -175,7 +175,7 @@ public final class PlacementDriver {
             } else {
                 onRemoved.run();
             }
-            throw new StartException(refusal.reason());
+            throw refusal.failure();
         }
         Run run = (Run) step;
         if (restored != null) {

@@ -59,7 +59,7 @@ public final class RunningDriver {
     private final HistoryDriver history;
     private final DataLossDetector dataLoss;
     private final Duration pollTimeout;
-    private final CompletableFuture<String> exit = new CompletableFuture<>();
+    private final CompletableFuture<StartException> exit = new CompletableFuture<>();
     private final AtomicBoolean warned = new AtomicBoolean();
     private final AtomicBoolean outlasting = new AtomicBoolean();
     private final CompletableFuture<Void> removal = new CompletableFuture<>();
@@ -121,7 +121,7 @@ public final class RunningDriver {
     }
 
     /** Completes with the reason when the member has lost its data, or its peers have another history. */
-    public CompletableFuture<String> exit() {
+    public CompletableFuture<StartException> exit() {
         return exit;
     }
 
@@ -151,7 +151,7 @@ public final class RunningDriver {
         }
         machine.compare();
         if (exit.isDone()) {
-            throw new StartException(exit.join());
+            throw exit.join();
         }
     }
 
@@ -239,7 +239,7 @@ public final class RunningDriver {
             if (cause instanceof LogConflict) {
                 Exit step = rules.contradicted(String.valueOf(cause.getMessage()));
                 stop(step);
-                return new StartException(step.reason());
+                return step.failure();
             }
         }
         return failure;
@@ -247,7 +247,7 @@ public final class RunningDriver {
 
     private void stop(Exit step) {
         store(step);
-        exit.complete(step.reason());
+        exit.complete(step.failure());
     }
 
     /** A second caller must wait until the mark is complete, because its return can stop the process. */

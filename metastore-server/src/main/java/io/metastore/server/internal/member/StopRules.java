@@ -54,7 +54,7 @@ class StopRules {
 
     /** @param needed whether Raft may still need the member to commit its removal, after a restart */
     Exit removed(boolean needed) {
-        return new Exit(needed ? StopMark.NONE : StopMark.REMOVED, REMOVED);
+        return Exit.removed(needed ? StopMark.NONE : StopMark.REMOVED);
     }
 
     /**
@@ -63,7 +63,7 @@ class StopRules {
      * @param lasting whether the next start would otherwise serve without asking a peer, or resume instead of joining
      */
     Exit lostData(long memberId, boolean lasting) {
-        return new Exit(lasting ? StopMark.LOST : StopMark.NONE, dataIsGone(memberId));
+        return Exit.dataLost(lasting ? StopMark.LOST : StopMark.NONE, memberId, "");
     }
 
     /** The leader would later overwrite the state with a snapshot, so the member must stay out. */
@@ -123,10 +123,6 @@ class StopRules {
                                 .anyMatch(
                                         report -> report != null && !report.provisional() && !report.waitsForCluster()))
                 .toList();
-    }
-
-    static String dataIsGone(long member) {
-        return String.valueOf(Bootstrap.dataIsGone(member).getMessage());
     }
 
     static String belongToAnotherCluster(Collection<URI> peers) {

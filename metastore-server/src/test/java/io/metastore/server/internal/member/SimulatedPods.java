@@ -153,7 +153,7 @@ final class SimulatedPods {
                 .findFirst();
         Optional<Member> listed = cluster.flatMap(flags::memberAtOwnUrls);
         if (listed.filter(Bootstrap::hasRun).isPresent()) {
-            return new Exit(StopMark.NONE, StopRules.dataIsGone(listed.get().id()));
+            return Exit.dataLost(StopMark.NONE, listed.get().id(), "");
         }
         if (pod.state == SimulatedPod.InitialState.NEW) {
             return new BootstrapStep.Start(new Bootstrap(

@@ -2,6 +2,7 @@ package io.metastore.server.internal.base.data;
 
 import io.metastore.raft.DirectoryLock;
 import io.metastore.server.data.StartException;
+import io.metastore.server.data.StartException.Kind;
 import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
@@ -44,7 +45,10 @@ public final class DataDirectory implements AutoCloseable {
             DataFiles.restrictToOwner(member);
             DirectoryLock lock = DirectoryLock.tryAcquire(member);
             if (lock == null) {
-                throw new StartException("data directory %s is in use by another process".formatted(directory));
+                throw new StartException(
+                        Kind.DIRECTORY_IN_USE,
+                        "data directory %s is in use by another process".formatted(directory),
+                        null);
             }
             try {
                 if (initialized) {

@@ -2,6 +2,7 @@ package io.metastore.server.internal.features.backup;
 
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
+import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.PeerUrlFile;
@@ -57,6 +58,14 @@ record MemberRestore(Settings settings, Progress progress) {
      * @throws IOException if the directory is not empty or the snapshot is corrupt; the restore then removes its files
      */
     void run() throws ConfigException, IOException, StartException {
+        if (!isFree(settings.dataDir())) {
+            throw new IOException("data-dir \"%s\" not empty or could not be read".formatted(settings.dataDir()));
+        }
+        restore(StorageEngine.ROCKSDB);
+    }
+
+    /** Like {@link #run}, but the data directory may have files other than a member's. */
+    void restore(StorageEngine engine) throws ConfigException, IOException, StartException {
         InitialCluster cluster = InitialCluster.of(settings.initialCluster(), settings.clusterToken());
         List<URI> ownUrls = cluster.requireFounder(settings.name(), InitialCluster.peerUrls(settings.peerUrls()));
         InitialMembers initial = InitialMembers.of(cluster, ownUrls);
@@ -64,10 +73,6 @@ record MemberRestore(Settings settings, Progress progress) {
                 .sorted(Comparator.comparing(Member::id, Long::compareUnsigned))
                 .toList();
         Path work = DataDirectory.restoreDirectory(settings.dataDir());
-        if (!isFree(settings.dataDir())) {
-            throw new IOException("data-dir \"%s\" not empty or could not be read".formatted(settings.dataDir()));
-        }
-
         boolean retry = Files.exists(work);
         boolean existed = Files.exists(settings.dataDir());
         boolean walDirExisted = settings.walDir().map(Files::exists).orElse(true);
@@ -82,7 +87,7 @@ record MemberRestore(Settings settings, Progress progress) {
             LOG.info("restoring snapshot path={} dataDir={}", snapshot, settings.dataDir());
             SnapshotChecksum.Reading<StartException> write = () -> {
                 try (BoltFile file = BoltFile.open(snapshot)) {
-                    staged.write(file, initial.identity(), members, settings.bumpRevision(), progress);
+                    staged.write(engine, file, initial.identity(), members, settings.bumpRevision(), progress);
                     List<Member> dropped = SnapshotMembers.read(file).droppedBy(members);
                     if (!dropped.isEmpty()) {
                         PeerUrlFile.in(work, initial.identity()).update(members, Set.of(), dropped);

@@ -1,6 +1,7 @@
 package io.metastore.server.internal.features.backup;
 
 import io.metastore.raft.RaftSeed;
+import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
@@ -10,6 +11,7 @@ import io.metastore.server.internal.replication.Applier;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.internal.Fsync;
 import io.metastore.storage.state.StateMachine;
@@ -25,6 +27,12 @@ import java.util.OptionalLong;
 public final class StagedMember {
     /** The initial Raft term. etcdutl's restore writes one log entry per member with this term. */
     private static final long TERM = 1;
+
+    /**
+     * The Raft snapshot of a file up to this size is in the memory engine's format, which a member can load without RocksDB.
+     * That takes a copy instead of hard links, so it is limited to twice what such a member holds by default.
+     */
+    private static final long PORTABLE_BYTES = 128L << 20;
 
     private final Path staging;
     private final Path dataDir;
@@ -43,7 +51,12 @@ public final class StagedMember {
      * @param bumpRevision as in etcdutl; if it is empty, the cluster skips revisions before it first serves
      */
     public void write(
-            BoltFile file, Identity identity, List<Member> members, OptionalLong bumpRevision, Progress progress)
+            StorageEngine kind,
+            BoltFile file,
+            Identity identity,
+            List<Member> members,
+            OptionalLong bumpRevision,
+            Progress progress)
             throws IOException, StartException {
         List<Long> voters = members.stream()
                 .filter(member -> !member.learner())
@@ -53,11 +66,18 @@ public final class StagedMember {
         try (DataDirectory data = DataDirectory.open(staging)) {
             data.logLocation().keepIn(walDir, identity.memberId());
 
-            try (KvEngine engine = RocksEngine.open(data.state(), OfflineBudget.engine())) {
+            try (KvEngine engine = kind == StorageEngine.MEMORY
+                    ? new MemoryEngine()
+                    : RocksEngine.open(data.state(), OfflineBudget.engine())) {
                 progress.begin("restoring", file.totalBytes());
                 StateMachine.restore(engine, file, members, bumpRevision.orElse(0), index, TERM, progress::at);
-                RaftSeed.write(
-                        data.raft(), voters, index, TERM, directory -> engine.checkpoint(Applier.stateIn(directory)));
+                RaftSeed.write(data.raft(), voters, index, TERM, directory -> {
+                    if (file.totalBytes() <= PORTABLE_BYTES) {
+                        MemoryEngine.checkpointOf(engine, Applier.stateIn(directory));
+                    } else {
+                        engine.checkpoint(Applier.stateIn(directory));
+                    }
+                });
             }
             Origin.of(file, System.currentTimeMillis()).writeTo(staging.resolve("member"), bumpRevision.isEmpty());
             identity.write(data, Identity.NEVER_STARTED);

@@ -145,20 +145,20 @@ final class CaughtUp {
             throws IOException, ExecutionException, InterruptedException, StartException {
         CompletableFuture<Void> removal = context.removal();
         CompletableFuture<Void> closing = context.closing();
-        CompletableFuture<String> exit = context.exit();
+        CompletableFuture<StartException> exit = context.exit();
         CatchUpGuard catchUpGuard = context.catchUpGuard();
         CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, exit, catchUpGuard.refusal());
         for (long checks = 1; ; checks++) {
             try {
                 ready.get(WAIT_CHECK_INTERVAL.toSeconds(), TimeUnit.SECONDS);
                 if (removal.isDone()) {
-                    throw new StartException("the member has been permanently removed from the cluster");
+                    throw Bootstrap.removed(null);
                 }
                 if (closing.isDone()) {
                     throw new StartException("closed while waiting for " + awaited.description);
                 }
                 if (exit.isDone()) {
-                    throw new StartException(exit.join());
+                    throw exit.join();
                 }
                 catchUpGuard.check();
                 return;

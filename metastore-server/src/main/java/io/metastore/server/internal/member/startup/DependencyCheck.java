@@ -2,6 +2,7 @@ package io.metastore.server.internal.member.startup;
 
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
+import io.metastore.server.data.StartException.Kind;
 import java.net.URL;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,14 +36,18 @@ final class DependencyCheck {
         }
         if (!needed.isEmpty()) {
             throw new StartException(
-                    "dependency conflict: MetaStore needs " + String.join(" and ", needed) + ". " + REMEDY);
+                    Kind.MISSING_DEPENDENCY,
+                    "dependency conflict: MetaStore needs " + String.join(" and ", needed) + ". " + REMEDY,
+                    null);
         }
         if (!loads("com.google.protobuf.ZeroByteStringHelper", false)) {
             throw new StartException(
-                    "jraft and protobuf share a package, which the module path forbids. Use the class path, or io.metastore:metastore-embedded");
+                    Kind.MISSING_DEPENDENCY,
+                    "jraft and protobuf share a package, which the module path forbids. Use the class path, or io.metastore:metastore-embedded",
+                    null);
         }
         if (engine == ServerConfig.StorageEngine.ROCKSDB && !hasRocksDb()) {
-            throw new StartException(rocksDbProblem());
+            throw new StartException(Kind.MISSING_DEPENDENCY, rocksDbProblem(), null);
         }
     }
 
@@ -56,7 +61,7 @@ final class DependencyCheck {
                 ? rocksDbProblem()
                 : "probable dependency conflict: MetaStore is built for "
                         + String.join(", ", GRPC, NETTY, PROTOBUF, JRAFT) + ". " + REMEDY;
-        return new StartException(advice + ". Cause: " + error, error);
+        return new StartException(Kind.MISSING_DEPENDENCY, advice + ". Cause: " + error, error);
     }
 
     private static String rocksDbProblem() {

@@ -2,6 +2,7 @@ package io.metastore.server.internal.member.startup;
 
 import io.metastore.raft.FatalHandler;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param closing completes when the member must stop; exceptionally if it must also reject all input at once
  * @param meters the host application's registry, if it has set one
  * @param openTelemetry the host application's {@code OpenTelemetry}, if it has set one; that type may be absent
+ * @param backup the snapshot file from which a new cluster starts, if any
  */
 public record HostHooks(
         FatalHandler fatal,
@@ -18,9 +20,10 @@ public record HostHooks(
         CompletableFuture<Void> closing,
         InjectedFaults faults,
         @Nullable MeterRegistry meters,
-        @Nullable Object openTelemetry) {
+        @Nullable Object openTelemetry,
+        @Nullable Path backup) {
 
     HostHooks withOnRemoved(Runnable other) {
-        return new HostHooks(fatal, other, closing, faults, meters, openTelemetry);
+        return new HostHooks(fatal, other, closing, faults, meters, openTelemetry, backup);
     }
 }

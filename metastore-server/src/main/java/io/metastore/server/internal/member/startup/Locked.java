@@ -5,6 +5,7 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.MisplacedRestore;
+import io.metastore.server.internal.features.backup.InitialRestore;
 import io.metastore.server.internal.features.etcdimport.EtcdImport;
 import io.metastore.server.internal.member.BootstrapDriver;
 import io.metastore.server.internal.member.PollLoop;
@@ -13,6 +14,7 @@ import io.metastore.server.internal.net.tls.PeerClientTls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * resumes, bootstraps or joins a cluster.
  *
  * <p>On disk: the data directory and its lock file exist. An etcd data directory has been imported, and the files of a
- * former identity may have been set aside. Except for an import, this start has written no identity and no Raft file.
+ * former identity may have been set aside. Except for an import or a restore, this start has written no identity and no Raft file.
  */
 final class Locked {
     private static final Logger LOG = LoggerFactory.getLogger(Locked.class);
@@ -62,6 +64,10 @@ final class Locked {
         MemberThreads threads = context.threads();
         MisplacedRestore.check(config.dataDir(), config.initialCluster().automatic());
         importFromEtcd(config, threads);
+        Path backup = context.host().backup();
+        if (backup != null) {
+            InitialRestore.discardInterrupted(config);
+        }
         BootstrapDriver driver =
                 closer.register(BootstrapDriver.open(config, context.host().onRemoved()));
         driver.data().requireNotReset();
@@ -83,7 +89,8 @@ final class Locked {
                 threads.prefix(),
                 context.closing()::isDone,
                 listeners.clients());
-        BootstrapDriver.Decision decision = driver.decide(polls);
+        BootstrapDriver.Decision decision =
+                backup == null ? driver.decide(polls) : driver.decide(polls, () -> InitialRestore.run(config, backup));
         return new Locked(context, driver, logScan, listeners, dialer, probes, polls, decision);
     }
 

@@ -1,9 +1,10 @@
 package io.metastore.server.internal.member.startup;
 
 import io.metastore.raft.RaftNode;
-import io.metastore.server.data.StartException;
+import io.metastore.raft.RaftSeed;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.files.FileTrees;
+import io.metastore.server.internal.replication.Applier;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -19,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the memory engine from the RocksDB state that an earlier run, a restore or an import has left, so that the
+ * Starts the memory engine from the state that an earlier run with RocksDB, a restore or an import has left, so that the
  * start-up checks see that state. The opposite switch needs no such step: Raft loads the snapshot and replays the log.
  */
 final class MemoryEngineSwitch {
@@ -29,21 +31,30 @@ final class MemoryEngineSwitch {
     private MemoryEngineSwitch() {}
 
     /** Changes no file. */
-    static KvEngine open(DataDirectory data, long shareBytes) throws StartException {
+    static KvEngine open(DataDirectory data, long shareBytes) throws IOException {
         MemoryEngine engine = new MemoryEngine();
-        // Without RocksDB, the Raft snapshot and log may suffice. If they are missing, the restore refuses the start.
-        if (hasRocksState(data) && (DependencyCheck.hasRocksDb() || !RaftNode.hasTakenPart(data.raft()))) {
-            LOG.info("loading the rocksdb state into the memory storage engine dir={}", data.state());
-            engine.restore(data.state());
-
+        Optional<Path> state = storedState(data);
+        if (state.isPresent()) {
+            LOG.info("loading the stored state into the memory storage engine dir={}", state.get());
+            engine.restore(state.get());
             // The backup of a full member slightly exceeds the engine's memory limit, and must still restore.
             if (engine.heapBytes() > shareBytes + shareBytes / 2) {
-                throw new EngineException("the data in " + data.state() + " needs " + engine.heapBytes()
+                throw new EngineException("the data in " + state.get() + " needs " + engine.heapBytes()
                         + " bytes, but the memory storage engine has " + shareBytes
                         + ": raise --memory-budget or the heap size, or use --storage-engine=rocksdb");
             }
         }
         return engine;
+    }
+
+    private static Optional<Path> storedState(DataDirectory data) throws IOException {
+        // Without RocksDB, the Raft snapshot and log may suffice. If they are missing, the restore refuses the start.
+        if (hasRocksState(data) && (DependencyCheck.hasRocksDb() || !RaftNode.hasTakenPart(data.raft()))) {
+            return Optional.of(data.state());
+        }
+        return Files.exists(data.raft().resolveSibling("restored-from"))
+                ? RaftSeed.unusedState(data.raft()).map(Applier::stateIn)
+                : Optional.empty();
     }
 
     /** Replaces the RocksDB state, which would go stale, by a new Raft snapshot. */

@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.metastore.raft.RaftStartException;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
+import io.metastore.server.data.StartException.Kind;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.member.Readmission;
 import io.metastore.server.internal.replication.Replica;
@@ -76,12 +77,18 @@ public final class RunningMember implements AutoCloseable {
             throw failure;
         } catch (IOException | RaftStartException | ExecutionException failure) {
             closer.close();
-            throw new StartException(withReason(failure), failure);
+            throw new StartException(
+                    isBindFailure(failure) ? Kind.ADDRESS_UNAVAILABLE : Kind.OTHER, withReason(failure), failure);
         } catch (InterruptedException interrupted) {
             closer.close();
             Thread.currentThread().interrupt();
             throw new StartException("interrupted while starting", interrupted);
         }
+    }
+
+    /** Netty's native transport has no exception type for it, so the listeners use gRPC's message. */
+    private static boolean isBindFailure(Exception failure) {
+        return String.valueOf(failure.getMessage()).startsWith("Failed to bind to address");
     }
 
     /** Appends the cause. For a bind error, only the cause says whether the address is in use or not local. */

@@ -67,8 +67,7 @@ final class Serving {
         }
         var unused = context.exit()
                 .thenAcceptAsync(
-                        reason -> fatal.fatal("this member cannot stay in its cluster", new StartException(reason)),
-                        threads.admin());
+                        reason -> fatal.fatal("this member cannot stay in its cluster", reason), threads.admin());
         return member;
     }
 

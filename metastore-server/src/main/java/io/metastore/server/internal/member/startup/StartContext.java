@@ -2,6 +2,7 @@ package io.metastore.server.internal.member.startup;
 
 import io.metastore.raft.FatalHandler;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.storage.engine.KvEngine;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +27,7 @@ final class StartContext {
 
     private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
     private final CompletableFuture<Void> removal = new CompletableFuture<>();
-    private final CompletableFuture<String> exit = new CompletableFuture<>();
+    private final CompletableFuture<StartException> exit = new CompletableFuture<>();
 
     StartContext(ServerConfig config, HostHooks host, Closer closer) {
         this.config = config;
@@ -90,7 +91,7 @@ final class StartContext {
     }
 
     /** Completes when the member has lost its data, or its peers have another history. */
-    CompletableFuture<String> exit() {
+    CompletableFuture<StartException> exit() {
         return exit;
     }
 

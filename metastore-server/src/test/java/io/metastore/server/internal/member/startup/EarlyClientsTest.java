@@ -94,8 +94,8 @@ class EarlyClientsTest {
                 Flag.LISTEN_PEER_URLS, url(peerPort),
                 Flag.INITIAL_ADVERTISE_PEER_URLS, url(peerPort),
                 Flag.INITIAL_CLUSTER, "default=" + url(peerPort) + otherMembers)));
-        FutureTask<RunningMember> starting = new FutureTask<>(() ->
-                RunningMember.start(config, new HostHooks((what, cause) -> {}, () -> {}, closing, faults, null, null)));
+        FutureTask<RunningMember> starting = new FutureTask<>(() -> RunningMember.start(
+                config, new HostHooks((what, cause) -> {}, () -> {}, closing, faults, null, null, null)));
         new Thread(starting, "start").start();
         return starting;
     }

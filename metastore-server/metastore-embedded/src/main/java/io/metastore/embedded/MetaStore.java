@@ -2,10 +2,12 @@ package io.metastore.embedded;
 
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.RemoteClient;
+import io.metastore.embedded.internal.ClientMetrics;
 import io.metastore.embedded.internal.ClientRuntime;
-import io.metastore.embedded.internal.Join;
-import io.metastore.embedded.internal.LocalMember;
-import io.metastore.embedded.internal.LocalRouter;
+import io.metastore.embedded.internal.Errors;
+import io.metastore.embedded.internal.member.Join;
+import io.metastore.embedded.internal.member.LocalMember;
+import io.metastore.embedded.internal.member.LocalRouter;
 import io.metastore.embedded.internal.setup.Flags;
 import io.metastore.embedded.internal.setup.TempDirectory;
 import io.metastore.embedded.internal.tracing.TracingRouter;
@@ -13,6 +15,7 @@ import io.metastore.embedded.metrics.MetricsSink;
 import io.metastore.raft.internal.workaround.SharedThreads;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
+import io.metastore.server.data.StartException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -50,31 +54,39 @@ public final class MetaStore implements AutoCloseable {
     private final ClientRuntime runtime = new ClientRuntime();
     private final MetaStoreClient client;
     private final @Nullable TempDirectory temporary;
+    private final @Nullable ClientMetrics metrics;
     private final CompletableFuture<Void> terminated;
     private final CompletableFuture<MetaStore> ready;
 
-    private MetaStore(LocalMember member, @Nullable TempDirectory temporary, boolean traces) {
+    private MetaStore(
+            LocalMember member, @Nullable TempDirectory temporary, boolean traces, @Nullable MetricsSink sink) {
         this.member = member;
         this.temporary = temporary;
         if (temporary != null) {
             runtime.repeat(TOUCH_INTERVAL, temporary::touch);
         }
-        LocalRouter router = LocalRouter.of(member::channel);
+        List<LocalMember> members = List.of(member);
+        MetaStoreClient unobserved = runtime.newClient(new LocalRouter(() -> members, null));
+        this.metrics = sink == null ? null : new ClientMetrics(sink, runtime, unobserved::connectionState);
+        LocalRouter router = new LocalRouter(() -> members, metrics);
         this.client = runtime.newClient(traces ? TracingRouter.of(router) : router);
-        this.terminated = member.server()
-                .whenTerminated()
-                .whenComplete((done, failure) -> release())
-                .thenRun(() -> {
-                    if (member.wasRemovedByOthers()) {
-                        throw new MemberRemovedException();
-                    }
-                });
+        this.terminated = member.server().whenTerminated().handle((done, failure) -> {
+            release();
+            if (failure != null) {
+                Throwable cause = Errors.unwrap(failure);
+                throw new CompletionException(cause instanceof StartException ? member.startupFailure(cause) : cause);
+            }
+            if (member.wasRemovedByOthers()) {
+                throw new MemberRemovedException();
+            }
+            return null;
+        });
         this.ready = member.whenReady().handle((done, failure) -> {
             if (failure == null) {
                 return this;
             }
             release();
-            throw startupFailure(failure);
+            throw member.startupFailure(failure);
         });
     }
 
@@ -155,7 +167,8 @@ public final class MetaStore implements AutoCloseable {
 
     /**
      * Completes when the member has stopped and released its resources: normally after {@link #close} or {@link #leave}, with
-     * {@link MemberRemovedException} if the cluster has removed it, and with the cause of a failed start or a fatal error.
+     * {@link MemberRemovedException} if the cluster has removed it, with {@link StartupException} if it could not start or
+     * must not stay in its cluster, and with the cause of any other fatal error.
      */
     public CompletableFuture<Void> whenTerminated() {
         return terminated.copy();
@@ -193,18 +206,14 @@ public final class MetaStore implements AutoCloseable {
 
     private void release() {
         runtime.close();
+        if (metrics != null) {
+            metrics.close();
+        }
         if (temporary != null) {
             synchronized (this) {
                 temporary.close();
             }
         }
-    }
-
-    private static StartupException startupFailure(Throwable wrapper) {
-        Throwable cause = Objects.requireNonNullElse(wrapper.getCause(), wrapper);
-        return cause instanceof StartupException known
-                ? known
-                : new StartupException(String.valueOf(cause.getMessage()), cause);
     }
 
     /** The settings of a member. By default it forms a cluster of its own. Not thread-safe. */
@@ -214,6 +223,8 @@ public final class MetaStore implements AutoCloseable {
 
         private final Map<Flag, String> flags = new EnumMap<>(Flag.class);
         private @Nullable MetaStoreClient joinThrough;
+        private boolean clustered;
+        private @Nullable Path backup;
         private @Nullable MetricsSink metrics;
         private @Nullable OpenTelemetryTracing tracing;
 
@@ -241,11 +252,14 @@ public final class MetaStore implements AutoCloseable {
         }
 
         /**
-         * Makes this member one of the initial members of a cluster. It listens on its own peer URL. If that URL has a DNS name,
-         * also set {@code --listen-peer-urls} to an IP address. To add a member to a running cluster, use {@link #join}.
+         * Makes this member part of a cluster, for its whole life. With data, it resumes. Without data, it joins the running
+         * cluster, in place of its former self if that has lost its disk, or founds the cluster once all listed members confirm
+         * that they have no data either. To grow a cluster, add a name and start that member.
+         *
+         * <p>The member listens on its own peer URL. If that URL has a DNS name, also set {@code --listen-peer-urls} to an IP address.
          *
          * @param name this member's key in {@code peerUrls}
-         * @param peerUrls the name and peer URL of every initial member; the same on all of them
+         * @param peerUrls the name and peer URL of every member; the same on all of them
          */
         public Builder cluster(String name, Map<String, URI> peerUrls) {
             URI own = peerUrls.get(name);
@@ -253,6 +267,7 @@ public final class MetaStore implements AutoCloseable {
                 throw new IllegalArgumentException("member " + name + " is not one of " + peerUrls.keySet());
             }
             joinThrough = null;
+            clustered = true;
             flags.put(Flag.NAME, name);
             flags.replace(Flag.LISTEN_PEER_URLS, "", own.toString());
             flags.put(Flag.INITIAL_ADVERTISE_PEER_URLS, own.toString());
@@ -265,9 +280,9 @@ public final class MetaStore implements AutoCloseable {
         }
 
         /**
-         * Joins a running MetaStore cluster: the start adds this member as a learner, and it is ready once it has caught up and
-         * votes. Keep the call for later starts. They complete an interrupted join, or restart the member even if
-         * {@code cluster} is unreachable.
+         * Joins a running MetaStore cluster through a client, for a member that does not know its peers' URLs or needs root's
+         * permission; otherwise use {@link #cluster}. The member is ready once it has caught up and votes. Keep the call for later
+         * starts. They complete an interrupted join, or restart the member even if {@code cluster} is unreachable.
          *
          * @param peerUrl the URL on which this member listens for peers, as in {@link #cluster}
          * @param cluster a client of the cluster, with the root role. It can be closed once the member is ready.
@@ -278,6 +293,21 @@ public final class MetaStore implements AutoCloseable {
             }
             cluster(name, Map.of(name, peerUrl));
             joinThrough = Objects.requireNonNull(cluster, "cluster");
+            return this;
+        }
+
+        /**
+         * Makes a new cluster start with the content of a backup, instead of empty. This has no effect while this member or
+         * another has data, so the call can stay in the code. To return to a backup, first stop all members and move their data
+         * directories aside.
+         *
+         * <p>Make the call on every member. Only the one with the lowest name reads the file, and the others copy its data.
+         * Revisions and fencing tokens continue above those of the old cluster.
+         *
+         * @param backup a file from {@code admin().snapshot} or {@code etcdctl snapshot save}
+         */
+        public Builder restoreFrom(Path backup) {
+            this.backup = backup.toAbsolutePath();
             return this;
         }
 
@@ -318,7 +348,7 @@ public final class MetaStore implements AutoCloseable {
         }
 
         /**
-         * Publishes the member's metrics while it runs, tagged with {@code member} and {@code member_id}.
+         * Publishes the member's metrics while it runs, tagged with {@code member} and {@code member_id}, and those of its client.
          *
          * @param sink for example {@code MicrometerMetrics.of(registry)}
          */
@@ -349,8 +379,8 @@ public final class MetaStore implements AutoCloseable {
         }
 
         /**
-         * Starts the member and waits until it is ready. A member of a larger cluster waits for a quorum, without a timeout.
-         * With {@link #join} or {@code --initial-cluster-state=auto}, it also waits until it is a voter.
+         * Starts the member and waits until it is ready. A member of a larger cluster waits, without a timeout, until it is a
+         * voter in a quorum.
          *
          * @throws IllegalArgumentException if the settings are invalid
          * @throws StartupException if the member cannot start, or the thread is interrupted
@@ -361,11 +391,12 @@ public final class MetaStore implements AutoCloseable {
                 return store.ready.get();
             } catch (ExecutionException failed) {
                 store.close();
-                throw startupFailure(failed);
+                throw store.member.startupFailure(failed);
             } catch (InterruptedException interrupted) {
                 store.close();
                 Thread.currentThread().interrupt();
-                throw new StartupException("interrupted while starting", interrupted);
+                throw new StartupException(
+                        StartupException.Reason.CANCELLED, "interrupted while starting", interrupted);
             }
         }
 
@@ -380,6 +411,12 @@ public final class MetaStore implements AutoCloseable {
             if (Collections.disjoint(all.keySet(), SPACE_FLAGS)) {
                 all.put(Flag.AUTO_COMPACTION_MODE, "quota");
             }
+            if (backup != null && joinThrough != null) {
+                throw new IllegalArgumentException("a member that joins a running cluster cannot start from a backup");
+            }
+            if (canHeal(all)) {
+                all.putIfAbsent(Flag.INITIAL_CLUSTER_STATE, "auto");
+            }
             String clientUrls = all.getOrDefault(Flag.LISTEN_CLIENT_URLS, "");
             if (!clientUrls.isEmpty()) {
                 all.putIfAbsent(Flag.ADVERTISE_CLIENT_URLS, clientUrls);
@@ -392,20 +429,30 @@ public final class MetaStore implements AutoCloseable {
                             .warn(
                                     "UNSAFE: fsync is off, a power cut will lose acknowledged writes and may elect two leaders");
                 }
-                return new MetaStore(startObserved(launch(all, false)), null, traces);
+                return new MetaStore(startObserved(launch(all, false)), null, traces, metrics);
             }
             TempDirectory temporary = TempDirectory.create();
             all.put(Flag.DATA_DIR, temporary.path().toString());
             all.putIfAbsent(Flag.UNSAFE_NO_FSYNC, "true"); // no later start reads this directory
             try {
-                return new MetaStore(startObserved(launch(all, true)), temporary, traces);
+                return new MetaStore(startObserved(launch(all, true)), temporary, traces, metrics);
             } catch (RuntimeException invalid) {
                 temporary.close();
                 throw invalid;
             }
         }
 
+        /** Peers must be able to find the member again, and no other tool may manage the membership. */
+        private boolean canHeal(Map<Flag, String> all) {
+            return clustered
+                    && !all.getOrDefault(Flag.INITIAL_ADVERTISE_PEER_URLS, "").endsWith(":0")
+                    && Flags.isTrue(all.getOrDefault(Flag.MEMBERSHIP_CHECKS, "true"));
+        }
+
         private LocalMember startObserved(LocalMember member) {
+            if (backup != null) {
+                member.control().setBackup(backup);
+            }
             if (tracing != null) {
                 member.control().setTracing(tracing.forServer());
             }

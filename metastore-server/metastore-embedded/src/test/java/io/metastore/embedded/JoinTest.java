@@ -25,6 +25,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("long")
 class JoinTest {
+    /** Without it, these members would join or wait instead of refusing to start. */
+    private static final String NEW = "--initial-cluster-state=new";
+
     private final URI urlA = Ports.freeUrl();
     private final URI urlB = Ports.freeUrl();
 
@@ -106,7 +109,7 @@ class JoinTest {
     void newMembersDoNotFormASecondCluster() {
         try (MetaStore a = first().start()) {
             Map<String, URI> longer = Map.of("a", a.peerEndpoints().get(0), "b", urlB, "c", Ports.freeUrl());
-            assertFails(MetaStore.inMemory().cluster("b", longer), urlA + "] belong to another cluster");
+            assertFails(MetaStore.inMemory().cluster("b", longer).flags(NEW), urlA + "] belong to another cluster");
         }
     }
 
@@ -122,7 +125,9 @@ class JoinTest {
             a.leave();
 
             assertFails(
-                    MetaStore.inMemory(directory.resolve("empty")).cluster("a", Map.of("a", urlA)),
+                    MetaStore.inMemory(directory.resolve("empty"))
+                            .cluster("a", Map.of("a", urlA))
+                            .flags(NEW),
                     "has belonged to the cluster");
 
             try (MetaStore again = MetaStore.inMemory(directory.resolve("empty"))
@@ -134,16 +139,28 @@ class JoinTest {
     }
 
     @Test
-    void joinedMemberWithAutoReplacesItself() {
-        String auto = "--initial-cluster-state=auto";
-        URI urlC = Ports.freeUrl();
-        try (MetaStore a = first().flags(auto).start();
-                MetaStore b = second(a.client()).flags(auto).start()) {
+    void removedFounderWithoutDataJoinsWithItsUsualCode() {
+        try (MetaStore a = first().start();
+                MetaStore b = second(a.client()).start()) {
             b.client().put("k", "v");
-            MetaStore.inMemory().join("c", urlC, a.client()).flags(auto).start().close();
+            a.leave();
 
-            try (MetaStore c =
-                    MetaStore.inMemory().join("c", urlC, a.client()).flags(auto).start()) {
+            try (MetaStore again =
+                    MetaStore.inMemory().cluster("a", Map.of("a", urlA)).start()) {
+                assertThat(again.client().get("k")).isPresent();
+            }
+        }
+    }
+
+    @Test
+    void joinedMemberReplacesItself() {
+        URI urlC = Ports.freeUrl();
+        try (MetaStore a = first().start();
+                MetaStore b = second(a.client()).start()) {
+            b.client().put("k", "v");
+            MetaStore.inMemory().join("c", urlC, a.client()).start().close();
+
+            try (MetaStore c = MetaStore.inMemory().join("c", urlC, a.client()).start()) {
                 assertThat(c.client().get("k")).isPresent();
                 assertThat(c.client().admin().members()).hasSize(3);
             }
@@ -156,7 +173,7 @@ class JoinTest {
                 Relay slow = new Relay(a.peerEndpoints().get(0))) {
             slow.muteNext();
             Map<String, URI> longer = Map.of("a", URI.create("http://" + slow.endpoint()), "b", urlB);
-            assertFails(MetaStore.inMemory().cluster("b", longer), "belong to another cluster");
+            assertFails(MetaStore.inMemory().cluster("b", longer).flags(NEW), "belong to another cluster");
         }
     }
 

@@ -7,7 +7,7 @@ import java.util.List;
  * An entry of the member list.
  *
  * @param name empty if the member was added and has not started yet
- * @param clientUrls the advertised URLs; a member without a client port advertises etcd's default
+ * @param clientUrls the advertised URLs; an embedded member without a client port has one with port 0
  */
 public record ClusterMember(long id, String name, List<URI> peerUrls, List<URI> clientUrls, boolean learner) {
     public ClusterMember {

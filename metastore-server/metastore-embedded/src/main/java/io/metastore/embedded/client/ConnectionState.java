@@ -1,8 +1,8 @@
 package io.metastore.embedded.client;
 
-/** The state of a {@link RemoteClient}. Unless it is closed, the client keeps searching for a healthy member. */
+/** The state of a client. Unless it is closed, a {@link RemoteClient} keeps searching for a healthy member. */
 public enum ConnectionState {
-    /** The first attempts to connect are in flight. */
+    /** The first attempts to connect are in flight, or the embedded member is starting. */
     CONNECTING,
     /** The client's member responds and has a leader. */
     CONNECTED,

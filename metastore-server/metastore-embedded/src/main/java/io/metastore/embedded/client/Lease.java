@@ -24,7 +24,7 @@ public interface Lease extends AutoCloseable {
      */
     CompletableFuture<Void> whenLost();
 
-    /** Revokes the lease. In an outage it returns after the timeout, and the client retries until it is closed. */
+    /** Revokes the lease. In an outage it returns within three seconds, and the client retries until it is closed. */
     @Override
     void close();
 }

@@ -17,7 +17,12 @@ public interface Lock extends AutoCloseable {
     long fencingToken();
 
     /** Returns the ID of the lease that the client keeps alive for this lock. */
-    long leaseId();
+    default long leaseId() {
+        return lease().id();
+    }
+
+    /** Returns that lease, for keys that must not outlive the lock. Close the lock, not its lease. */
+    Lease lease();
 
     /** Returns false once {@link #whenLost} has completed. Sends no request. */
     default boolean isHeld() {
@@ -30,7 +35,7 @@ public interface Lock extends AutoCloseable {
      */
     CompletableFuture<Void> whenLost();
 
-    /** Releases the lock. In an outage it returns after the timeout, and the client retries until it is closed. */
+    /** Releases the lock. In an outage it returns within three seconds, and the client retries until it is closed. */
     @Override
     void close();
 }

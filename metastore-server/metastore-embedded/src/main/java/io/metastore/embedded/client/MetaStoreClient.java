@@ -6,7 +6,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking client of an embedded member or, as a {@link RemoteClient}, of a cluster on the network. Thread-safe. An in-process
@@ -21,6 +23,9 @@ public interface MetaStoreClient {
 
     /** Returns the administrative calls, with this client's credentials and timeout. */
     Admin admin();
+
+    /** Returns whether the client's member responds and has a leader. Sends no request. */
+    ConnectionState connectionState();
 
     /** Returns a client that logs in as this user, and again whenever its token expires. Reuse it: a login is slow. */
     MetaStoreClient withCredentials(String user, String password);
@@ -104,6 +109,26 @@ public interface MetaStoreClient {
 
     TxnResult commit(Txn txn);
 
+    /**
+     * Runs a function as a serializable transaction, and applies its writes exactly once, also if a response is lost or the
+     * leader changes. The function runs on the calling thread, and again after a conflict, so it must have no other effects.
+     * If it throws, nothing is written.
+     *
+     * <pre>{@code
+     * long id = client.transact(tx -> {
+     *     long next = tx.getLong("counter") + 1;
+     *     tx.put("counter", next);
+     *     return next;
+     * });
+     * }</pre>
+     *
+     * @return the result of the run that was committed
+     * @throws RejectedException if nothing was written, for example because conflicts or an outage outlasted the timeout
+     * @throws OutcomeUnknownException only if the response to the commit is lost and the cluster then stays unreachable for 30
+     *     seconds or a longer timeout, or the caller stops that wait by an interrupt or by closing the client
+     */
+    <T extends @Nullable Object> T transact(Function<Transaction, T> function);
+
     /** Discards the history before a revision. */
     void compact(long revision);
 
@@ -150,7 +175,18 @@ public interface MetaStoreClient {
      *
      * @throws RejectedException if the wait is over and a remote client has had no healthy member for five seconds
      */
-    Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
+    default Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException {
+        return tryAcquirePermit(name, 1, wait);
+    }
+
+    /**
+     * Waits for a permit of a semaphore: a {@link #lock} that up to {@code permits} callers hold at once. If the holders and
+     * earlier waiters have passed other numbers, the lowest applies.
+     */
+    Lock acquirePermit(String name, int permits) throws InterruptedException;
+
+    /** Like {@link #tryLock}, for {@link #acquirePermit}. */
+    Optional<Lock> tryAcquirePermit(String name, int permits, Duration wait) throws InterruptedException;
 
     /** Waits until this caller leads an election, with {@code value} as the value that {@link #leader} returns. */
     Leadership campaign(String election, String value) throws InterruptedException;

@@ -28,7 +28,9 @@ public abstract sealed class MetaStoreException extends RuntimeException
         /** The calling thread was interrupted. Its interrupt flag is set. */
         INTERRUPTED,
         /** The message names the cause. */
-        OTHER
+        OTHER,
+        /** A condition that was passed to {@link Transaction#require} is false. */
+        CONDITION_FAILED
     }
 
     private final Reason reason;

@@ -19,17 +19,19 @@ public final class Op {
     private final byte[] value;
     private final long leaseId;
     private final boolean isPrefix;
+    private final boolean keepsLease;
 
     private Op(Kind kind, String key, byte[] value, long leaseId) {
-        this(kind, key, value, leaseId, kind == Kind.DELETE_PREFIX);
+        this(kind, key, value, leaseId, kind == Kind.DELETE_PREFIX, false);
     }
 
-    private Op(Kind kind, String key, byte[] value, long leaseId, boolean isPrefix) {
+    private Op(Kind kind, String key, byte[] value, long leaseId, boolean isPrefix, boolean keepsLease) {
         this.kind = kind;
         this.key = requireNonNull(key, "key");
         this.value = value;
         this.leaseId = leaseId;
         this.isPrefix = isPrefix;
+        this.keepsLease = keepsLease;
     }
 
     /** Reads a key for {@link TxnResult#get}. */
@@ -39,7 +41,7 @@ public final class Op {
 
     /** Reads the keys with a prefix for {@link TxnResult#getPrefix}. They must be UTF-8, and fit in one response. */
     public static Op getPrefix(String prefix) {
-        return new Op(Kind.GET, prefix, new byte[0], 0, true);
+        return new Op(Kind.GET, prefix, new byte[0], 0, true, false);
     }
 
     public static Op put(String key, String value) {
@@ -56,6 +58,16 @@ public final class Op {
 
     public static Op put(String key, byte[] value, Lease lease) {
         return new Op(Kind.PUT, key, value.clone(), lease.id());
+    }
+
+    /** Replaces the value of a key and keeps its lease, which a plain put detaches. It is rejected if the key is absent. */
+    public static Op replace(String key, String value) {
+        return replace(key, value.getBytes(UTF_8));
+    }
+
+    /** Like {@link #replace(String, String)}. */
+    public static Op replace(String key, byte[] value) {
+        return new Op(Kind.PUT, key, value.clone(), 0, false, true);
     }
 
     public static Op delete(String key) {
@@ -88,5 +100,18 @@ public final class Op {
     /** Returns the lease ID of a put, or 0. */
     public long leaseId() {
         return leaseId;
+    }
+
+    /** Returns whether this is a {@link #replace(String, String)}. */
+    public boolean keepsLease() {
+        return keepsLease;
+    }
+
+    /** Omits the value, which may be large or secret. */
+    @Override
+    public String toString() {
+        String written = kind == Kind.PUT ? " (" + value.length + " bytes)" : "";
+        String lease = leaseId == 0 ? "" : " with lease " + Long.toHexString(leaseId);
+        return kind + " " + key + (isPrefix ? "*" : "") + written + (keepsLease ? " keeping its lease" : lease);
     }
 }

@@ -19,7 +19,14 @@ public final class Query {
         RANGE
     }
 
-    private record Selection(Kind kind, String start, String end) {}
+    /** The order of the results. */
+    public enum Order {
+        KEY,
+        OLDEST_FIRST,
+        NEWEST_FIRST
+    }
+
+    private record Selection(Kind kind, String start, String end, Order order, int limit) {}
 
     private final Selection selection;
     private final long revision;
@@ -37,7 +44,11 @@ public final class Query {
 
     private static Query of(Kind kind, String start, String end) {
         return new Query(
-                new Selection(kind, requireNonNull(start), requireNonNull(end)), 0, DEFAULT_PAGE_SIZE, false, false);
+                new Selection(kind, requireNonNull(start), requireNonNull(end), Order.KEY, Integer.MAX_VALUE),
+                0,
+                DEFAULT_PAGE_SIZE,
+                false,
+                false);
     }
 
     public static Query key(String key) {
@@ -68,6 +79,24 @@ public final class Query {
             throw new IllegalArgumentException("the page size must be positive: " + pageSize);
         }
         return new Query(selection, revision, pageSize, keysOnly, serializable);
+    }
+
+    /** Selects only this many keys, those that were created first, in that order. They must fit in one response. */
+    public Query oldest(int count) {
+        return sorted(Order.OLDEST_FIRST, count);
+    }
+
+    /** Like {@link #oldest}, starting with the key that was created last. */
+    public Query newest(int count) {
+        return sorted(Order.NEWEST_FIRST, count);
+    }
+
+    private Query sorted(Order order, int count) {
+        if (count <= 0) {
+            throw new IllegalArgumentException("the count must be positive: " + count);
+        }
+        return new Query(
+                new Selection(kind(), start(), end(), order, count), revision, pageSize, keysOnly, serializable);
     }
 
     /** Returns the keys with empty values. */
@@ -108,5 +137,29 @@ public final class Query {
 
     public boolean isSerializable() {
         return serializable;
+    }
+
+    public Order order() {
+        return selection.order();
+    }
+
+    /** Returns the highest number of keys that the query selects. */
+    public int limit() {
+        return selection.limit();
+    }
+
+    @Override
+    public String toString() {
+        String keys =
+                switch (kind()) {
+                    case KEY -> start();
+                    case PREFIX -> start() + "*";
+                    case RANGE -> "[" + start() + ", " + end() + ")";
+                };
+        return keys
+                + (order() == Order.KEY ? "" : " " + order() + " " + limit())
+                + (revision == 0 ? "" : " at revision " + revision)
+                + (keysOnly ? " keys only" : "")
+                + (serializable ? " serializable" : "");
     }
 }

@@ -7,9 +7,6 @@ import java.util.function.Consumer;
  * down, silent or without a leader. Requests wait for such a failover until their timeout. Watches and leases continue.
  */
 public interface RemoteClient extends MetaStoreClient, AutoCloseable {
-    /** Returns the result of the latest probe. Sends no request. */
-    ConnectionState connectionState();
-
     /**
      * Passes the current state and then each change to a listener, on one thread at a time. A listener that blocks can miss
      * short states, but receives the latest one. Its exceptions are logged.
@@ -18,7 +15,7 @@ public interface RemoteClient extends MetaStoreClient, AutoCloseable {
 
     /**
      * Closes the connection, also for the clients that the {@code with} methods returned. Watches fail; leases and locks that are
-     * still open expire. Lock waiters leave their queues, for which this waits up to five seconds. Idempotent, and safe on any
+     * still open expire. Lock waiters leave their queues, for which this waits up to three seconds in an outage. Idempotent, and safe on any
      * thread.
      */
     @Override

@@ -4,7 +4,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * The keys of a prefix or {@link Query} at one revision, in byte order. Iteration fetches one page at a time, and throws
+ * The keys of a prefix or {@link Query} at one revision, in byte order unless the query sets another. Iteration fetches one page at a time, and throws
  * {@link RejectedException} if the revision is compacted meanwhile.
  */
 public interface Scan extends Iterable<KeyValue> {

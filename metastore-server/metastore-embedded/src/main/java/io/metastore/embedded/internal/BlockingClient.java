@@ -7,6 +7,7 @@ import io.metastore.embedded.client.Admin;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.Change;
 import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.ConnectionState;
 import io.metastore.embedded.client.Credentials;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Leadership;
@@ -15,6 +16,7 @@ import io.metastore.embedded.client.Lock;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.Scan;
+import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
@@ -25,7 +27,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Waits for each call on the caller's thread. It bypasses {@link AsyncClient} to save a thread switch. */
 sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
@@ -49,6 +53,11 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
     @Override
     public AsyncMetaStoreClient async() {
         return new AsyncClient(rpc, lockTtl);
+    }
+
+    @Override
+    public ConnectionState connectionState() {
+        return ConnectionStates.of(rpc.runtime(), rpc.invoker().router());
     }
 
     @Override
@@ -137,6 +146,11 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
     }
 
     @Override
+    public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {
+        return new Transactor(rpc.inTrace()).run(function);
+    }
+
+    @Override
     public void compact(long revision) {
         await(kv.compact(revision));
     }
@@ -177,9 +191,14 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
     }
 
     @Override
-    public Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException {
+    public Lock acquirePermit(String name, int permits) throws InterruptedException {
+        return awaitInterruptibly(Candidate.acquirePermit(rpc, name, permits, lockTtl));
+    }
+
+    @Override
+    public Optional<Lock> tryAcquirePermit(String name, int permits, Duration wait) throws InterruptedException {
         try {
-            return Optional.of(awaitInterruptibly(Candidate.tryAcquire(rpc, name, lockTtl, wait)));
+            return Optional.of(awaitInterruptibly(Candidate.tryAcquire(rpc, name, permits, lockTtl, wait)));
         } catch (CancellationException contended) {
             return Optional.empty();
         }

@@ -2,8 +2,9 @@ package io.metastore.embedded.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
-import com.google.protobuf.ByteString;
+import com.google.common.primitives.Ints;
 import io.metastore.api.LockQueue;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
@@ -11,6 +12,7 @@ import io.metastore.api.rpc.RangeResponse;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Leadership;
+import io.metastore.embedded.client.Lease;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.RejectedException;
@@ -18,16 +20,20 @@ import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A place in the queue of a lock or election, with etcd's key layout (client/v3/concurrency). Each candidate creates the key
  * {@code name/leaseId}, and the oldest key holds the lock. A waiter watches its predecessor; the holder watches its own key.
+ * A semaphore is the same queue, in which the oldest few keys hold a permit.
  *
  * <p>The Lock service is not used because its waiters lose their place when their member fails. Here every step is idempotent,
  * and is retried for as long as the lease lives.
@@ -45,7 +51,7 @@ final class Candidate implements Leadership, Futures.Releasable {
     private volatile @Nullable Watch watch;
 
     /** The parameters of a campaign. {@code onContended} runs whenever the candidate has to wait for another. */
-    private record Request(String prefix, String value, Runnable onContended) {}
+    private record Request(String prefix, String value, int permits, Runnable onContended) {}
 
     private Candidate(Rpc rpc, Request request, GrantedLease lease, CompletableFuture<Candidate> acquired) {
         this.rpc = rpc.urgent();
@@ -57,15 +63,28 @@ final class Candidate implements Leadership, Futures.Releasable {
 
     /** Completes when the lock is held. Cancelling the result leaves the queue. */
     static Acquisition<Candidate> acquire(Rpc rpc, String name, String value, Duration ttl) {
-        return enqueue(rpc.inTrace(), new Request(prefix(name), requireNonNull(value, "value"), () -> {}), ttl);
+        return enqueue(rpc.inTrace(), new Request(prefix(name), requireNonNull(value, "value"), 1, () -> {}), ttl);
     }
 
-    /** Like {@link #acquire}, but cancels the result if the lock is still contended after {@code wait}. */
-    static CompletableFuture<Candidate> tryAcquire(Rpc rpc, String name, Duration ttl, Duration wait) {
+    /** Like {@link #acquire}, for a lock that several may hold. */
+    static Acquisition<Candidate> acquirePermit(Rpc rpc, String name, int permits, Duration ttl) {
+        return enqueue(rpc.inTrace(), permitRequest(name, permits, () -> {}), ttl);
+    }
+
+    /** The key's value tells later waiters the limit. */
+    private static Request permitRequest(String name, int permits, Runnable onContended) {
+        if (permits < 1) {
+            throw new IllegalArgumentException("the number of permits must be positive: " + permits);
+        }
+        return new Request(prefix(name), permits == 1 ? "" : Integer.toString(permits), permits, onContended);
+    }
+
+    /** Like {@link #acquirePermit}, but cancels the result if the lock is still contended after {@code wait}. */
+    static CompletableFuture<Candidate> tryAcquire(Rpc rpc, String name, int permits, Duration ttl, Duration wait) {
         requireNonNull(wait, "wait");
         CompletableFuture<Void> contended = new CompletableFuture<>();
         CompletableFuture<Candidate> acquired =
-                enqueue(rpc.inTrace(), new Request(prefix(name), "", () -> contended.complete(null)), ttl);
+                enqueue(rpc.inTrace(), permitRequest(name, permits, () -> contended.complete(null)), ttl);
         Future<?> timer = rpc.runtime().schedule(wait, () -> {
             contended.thenRun(() -> acquired.cancel(false));
             failInOutage(rpc, acquired);
@@ -168,46 +187,59 @@ final class Candidate implements Leadership, Futures.Releasable {
     }
 
     private CompletableFuture<Void> checkQueue() {
-        RangeRequest selfAndPredecessor = byAge(rpc, request.prefix(), RangeRequest.SortOrder.DESCEND)
+        RangeRequest selfAndPredecessors = byAge(rpc, request.prefix(), RangeRequest.SortOrder.DESCEND)
                 .setMaxCreateRevision(createRevision)
-                .setLimit(2)
+                .setLimit(request.permits() + 1L)
                 .build();
-        return waiters(rpc, selfAndPredecessor)
+        return waiters(rpc, selfAndPredecessors)
                 .thenCompose(queue -> {
                     if (queue.getKvsCount() == 0 || queue.getKvs(0).getCreateRevision() != createRevision) {
                         throw expired();
                     }
-                    if (queue.getKvsCount() == 1) {
+                    List<KeyValue> entries = rpc.namespace().all(queue);
+                    long next = queue.getHeader().getRevision() + 1;
+                    if (entries.size() <= permits(entries)) {
                         acquired.complete(this);
-                    } else {
-                        request.onContended().run();
+                        return awaitDeletion(entries.subList(0, 1), next);
                     }
-                    return awaitDeletion(
-                            queue.getKvs(queue.getKvsCount() - 1).getKey(),
-                            queue.getHeader().getRevision() + 1);
+                    request.onContended().run();
+                    // Older keys do not matter while all of these exist, so a release wakes only the next few waiters.
+                    return awaitDeletion(entries.subList(1, entries.size()), next);
                 })
                 .thenRun(() -> run(this::checkQueue));
     }
 
-    private CompletableFuture<Void> awaitDeletion(ByteString watched, long fromRevision) {
+    /** The lowest limit applies if the candidates disagree, as they do while a new limit is rolled out. */
+    private int permits(List<KeyValue> queue) {
+        return queue.stream()
+                .map(entry -> requireNonNullElse(Ints.tryParse(entry.value()), 1))
+                .map(limit -> Math.max(1, limit))
+                .reduce(request.permits(), Math::min);
+    }
+
+    /** Completes when any of the keys is deleted. */
+    private CompletableFuture<Void> awaitDeletion(List<KeyValue> entries, long fromRevision) {
+        Set<String> keys = entries.stream().map(KeyValue::key).collect(Collectors.toSet());
+        Keys watched = keys.size() == 1
+                ? rpc.namespace().single(entries.get(0).key())
+                : rpc.namespace().prefix(request.prefix());
         CompletableFuture<Void> deleted = new CompletableFuture<>();
         Consumer<WatchEvent> listener = event -> {
-            if (event.isDelete()) {
+            if (event.isDelete() && keys.contains(event.key())) {
                 if (event.key().equals(key)) {
                     fail(expired()); // the successor already holds the lock
                 }
                 deleted.complete(null);
             }
         };
-        return ResumingWatch.openInternal(rpc, new Keys(watched, ByteString.EMPTY), fromRevision, listener)
-                .thenCompose(opened -> {
-                    watch = opened;
-                    deleted.thenRun(opened::close);
-                    if (lease.lifetime().isDone()) {
-                        opened.close();
-                    }
-                    return opened.whenClosedInternally();
-                });
+        return ResumingWatch.openInternal(rpc, watched, fromRevision, listener).thenCompose(opened -> {
+            watch = opened;
+            deleted.thenRun(opened::close);
+            if (lease.lifetime().isDone()) {
+                opened.close();
+            }
+            return opened.whenClosedInternally();
+        });
     }
 
     private void closeWatch() {
@@ -238,8 +270,8 @@ final class Candidate implements Leadership, Futures.Releasable {
     }
 
     @Override
-    public long leaseId() {
-        return lease.id();
+    public Lease lease() {
+        return lease;
     }
 
     @Override

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The metrics of one remote client. A counter appears with its first increment. Thread-safe. */
-final class ClientMetrics implements CallListener, AutoCloseable {
+/** The metrics of one client. A counter appears with its first increment. Thread-safe. */
+public final class ClientMetrics implements CallListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClientMetrics.class);
     /** Keeps the series of clients that share a registry apart. */
     private static final AtomicInteger CLIENTS = new AtomicInteger();
@@ -51,10 +51,10 @@ final class ClientMetrics implements CallListener, AutoCloseable {
     private final List<Runnable> removals = new ArrayList<>();
     private boolean closed;
 
-    /** Registers counters on {@code application}, because the sink is application code. */
-    ClientMetrics(MetricsSink sink, Executor application, Supplier<ConnectionState> current) {
+    /** Registers counters on a listener's thread, because the sink is application code. */
+    public ClientMetrics(MetricsSink sink, ClientRuntime runtime, Supplier<ConnectionState> current) {
         this.sink = sink;
-        this.application = application;
+        this.application = runtime::runListener;
         for (ConnectionState state : ConnectionState.values()) {
             register(
                     Kind.GAUGE,

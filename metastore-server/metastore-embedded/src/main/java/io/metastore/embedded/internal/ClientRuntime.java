@@ -1,5 +1,6 @@
 package io.metastore.embedded.internal;
 
+import com.google.common.util.concurrent.Striped;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.MetaStoreClient;
@@ -23,6 +24,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor.AbortPolicy;
 import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
@@ -32,7 +34,7 @@ public final class ClientRuntime implements AutoCloseable {
     private static final String THREAD_PREFIX = "metastore-client-";
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
     static final Duration DEFAULT_LOCK_TTL = Duration.ofSeconds(10);
-    /** How long closing waits for leases to be revoked. After that, they expire. */
+    /** Bounds the wait of closing while other revocations succeed; see {@link Revocations}. */
     public static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
     /** Runs renewals, retries and timeouts, and never application code. */
@@ -50,7 +52,8 @@ public final class ClientRuntime implements AutoCloseable {
     private final ExecutorService callbacks = new CallbackPool(THREAD_PREFIX + "callback", timer, overflow);
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
-    private final Set<CompletableFuture<?>> revocations = ConcurrentHashMap.newKeySet();
+    private final Revocations revocations = new Revocations(timer);
+    private final Striped<Lock> contendedKeys = Striped.lazyWeakLock(4096);
     private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
     private final QueuedEvents queuedEvents = new QueuedEvents();
     private final ScanOrigins scanOrigins = new ScanOrigins();
@@ -154,10 +157,13 @@ public final class ClientRuntime implements AutoCloseable {
         lifetimes.forEach(lifetime -> lifetime.completeExceptionally(closedError()));
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
-    void awaitOnClose(CompletableFuture<?> revocation) {
-        revocations.add(revocation);
-        revocation.whenComplete((done, failure) -> revocations.remove(revocation));
+    Revocations revocations() {
+        return revocations;
+    }
+
+    /** The locks at which transactions queue after a conflict, by key. */
+    Striped<Lock> contendedKeys() {
+        return contendedKeys;
     }
 
     /** Rejects new requests, takes lock waiters out of their queues, and waits for the revocations in flight. */
@@ -165,7 +171,7 @@ public final class ClientRuntime implements AutoCloseable {
         closed = true;
         abortAll();
         Futures.awaitQuietly(
-                CompletableFuture.allOf(revocations.toArray(CompletableFuture<?>[]::new)), RELEASE_TIMEOUT);
+                CompletableFuture.allOf(revocations.pending().toArray(CompletableFuture<?>[]::new)), RELEASE_TIMEOUT);
     }
 
     /** Call after the members have stopped or the connection is closed. */
@@ -174,7 +180,7 @@ public final class ClientRuntime implements AutoCloseable {
         closed = true;
         abortAll();
         timer.close();
-        List.copyOf(revocations).forEach(revocation -> revocation.complete(null));
+        revocations.pending().forEach(revocation -> revocation.complete(null));
         List.of(streams, watchListeners, listeners, losses, callbacks, overflow).forEach(ExecutorService::shutdown);
     }
 

@@ -30,7 +30,7 @@ public final class ConnectedClient extends BlockingClient implements RemoteClien
         this.router = router;
         this.states = new ConnectionStates(runtime, router);
         router.onConnectivityChange(states::publish);
-        this.metrics = sink == null ? null : new ClientMetrics(sink, runtime::runListener, states::current);
+        this.metrics = sink == null ? null : new ClientMetrics(sink, runtime, states::current);
         if (metrics != null) {
             router.setCallListener(metrics);
         }
@@ -57,11 +57,6 @@ public final class ConnectedClient extends BlockingClient implements RemoteClien
         }
         CallerThread.clean();
         return new ConnectedClient(rpc, router, metrics);
-    }
-
-    @Override
-    public ConnectionState connectionState() {
-        return states.current();
     }
 
     @Override

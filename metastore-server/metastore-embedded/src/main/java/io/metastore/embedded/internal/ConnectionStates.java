@@ -30,6 +30,10 @@ final class ConnectionStates {
     }
 
     ConnectionState current() {
+        return of(runtime, router);
+    }
+
+    static ConnectionState of(ClientRuntime runtime, Router router) {
         if (runtime.isClosed()) {
             return ConnectionState.CLOSED;
         }

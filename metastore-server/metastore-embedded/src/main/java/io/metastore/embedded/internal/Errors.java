@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Classifies failures. Only errors that prove that a request was not applied count as rejections. */
-final class Errors {
+public final class Errors {
     /**
      * The texts of grpc-go, grpc-java and nginx for an oversized request; this client accepts responses of any size. The last
      * is MetaStore's for an oversized response, which it finds before it proposes a write.
@@ -104,6 +104,11 @@ final class Errors {
         };
     }
 
+    /** Converts the failure of a step that cannot have changed the application's keys. */
+    static RejectedException withoutEffect(MetaStoreException failure) {
+        return new RejectedException(failure.reason(), String.valueOf(failure.getMessage()));
+    }
+
     static RejectedException replaced(long before, long now) {
         return new RejectedException(
                 Reason.COMPACTED,
@@ -117,14 +122,14 @@ final class Errors {
         return message.contains("message larger than max") || message.contains("message exceeds maximum size");
     }
 
-    static Throwable unwrap(Throwable failure) {
+    public static Throwable unwrap(Throwable failure) {
         Throwable cause = failure.getCause();
         return cause != null && (failure instanceof CompletionException || failure instanceof ExecutionException)
                 ? cause
                 : failure;
     }
 
-    static boolean is(Throwable failure, EtcdError error) {
+    public static boolean is(Throwable failure, EtcdError error) {
         return error.text().equals(unwrap(failure).getMessage());
     }
 
@@ -133,7 +138,7 @@ final class Errors {
     }
 
     /** Whether repeating an idempotent request can succeed. */
-    static boolean isTransient(Throwable failure) {
+    public static boolean isTransient(Throwable failure) {
         return is(failure, Reason.UNAVAILABLE);
     }
 }

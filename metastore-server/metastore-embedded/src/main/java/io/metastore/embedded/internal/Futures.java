@@ -18,7 +18,7 @@ public final class Futures {
     private Futures() {}
 
     /** Waits for a request. An interrupt leaves its outcome unknown. */
-    static <T> T await(CompletableFuture<T> request) {
+    public static <T> T await(CompletableFuture<T> request) {
         try {
             return awaitInterruptibly(request);
         } catch (InterruptedException interrupted) {
@@ -26,7 +26,7 @@ public final class Futures {
         }
     }
 
-    static <T> T awaitInterruptibly(CompletableFuture<T> request) throws InterruptedException {
+    public static <T> T awaitInterruptibly(CompletableFuture<T> request) throws InterruptedException {
         try {
             return request.get();
         } catch (InterruptedException interrupted) {
@@ -90,7 +90,7 @@ public final class Futures {
         return new OutcomeUnknownException(Reason.INTERRUPTED, "interrupted while waiting for the response", cause);
     }
 
-    static void sleep(Duration pause) {
+    public static void sleep(Duration pause) {
         try {
             Thread.sleep(pause.toMillis());
         } catch (InterruptedException cause) {

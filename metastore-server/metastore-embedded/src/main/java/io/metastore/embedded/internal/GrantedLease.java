@@ -42,6 +42,7 @@ final class GrantedLease implements Lease, Futures.Releasable {
     private final CompletableFuture<Void> revoked = new CompletableFuture<>();
     private final CompletableFuture<Void> firstRenewal = new CompletableFuture<>();
     private final AtomicLong renewedNanos;
+    private volatile boolean revokeFailed;
 
     private GrantedLease(Rpc rpc, LeaseGrantResponse granted, long sentNanos) {
         this.id = granted.getID();
@@ -188,7 +189,7 @@ final class GrantedLease implements Lease, Futures.Releasable {
         if (!released.compareAndSet(false, true)) {
             return;
         }
-        rpc.runtime().awaitOnClose(revoked);
+        rpc.runtime().revocations().onStarted(revoked);
         lifetime.complete(null);
         revoke(rpc.inTrace());
     }
@@ -199,23 +200,32 @@ final class GrantedLease implements Lease, Futures.Releasable {
                         LeaseGrpc.getLeaseRevokeMethod(),
                         LeaseRevokeRequest.newBuilder().setID(id).build())
                 .whenComplete((response, failure) -> {
-                    if (failure != null) {
-                        onRevokeFailure(traced, failure);
+                    if (failure != null && Errors.isTransient(failure)) {
+                        retryRevoke(traced, failure);
+                        return;
                     }
-                    revoked.complete(null);
+                    if (failure != null
+                            && !Errors.is(failure, Reason.LEASE_NOT_FOUND)
+                            && !Errors.is(failure, Reason.CLOSED)) {
+                        LOG.warn(
+                                "failed to revoke lease {}, leaving it to expire: {}",
+                                Long.toHexString(id),
+                                Errors.unwrap(failure).getMessage());
+                    }
+                    rpc.runtime().revocations().onFinished(revoked);
                 });
     }
 
-    private void onRevokeFailure(Rpc traced, Throwable failure) {
-        String error = Errors.unwrap(failure).getMessage();
-        if (Errors.isTransient(failure)) {
-            if (!revoked.isDone()) {
-                LOG.warn("failed to revoke lease {}, retrying in the background: {}", Long.toHexString(id), error);
-            }
-            rpc.runtime().schedule(REVOKE_PAUSE, () -> revoke(traced));
-        } else if (!Errors.is(failure, Reason.LEASE_NOT_FOUND) && !Errors.is(failure, Reason.CLOSED)) {
-            LOG.warn("failed to revoke lease {}, leaving it to expire: {}", Long.toHexString(id), error);
+    private void retryRevoke(Rpc traced, Throwable failure) {
+        if (!revokeFailed) {
+            revokeFailed = true;
+            LOG.warn(
+                    "failed to revoke lease {}, retrying in the background: {}",
+                    Long.toHexString(id),
+                    Errors.unwrap(failure).getMessage());
         }
+        revoked.complete(null);
+        rpc.runtime().schedule(REVOKE_PAUSE, () -> revoke(traced));
     }
 
     @Override

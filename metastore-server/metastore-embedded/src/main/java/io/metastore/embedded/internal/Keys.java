@@ -9,6 +9,12 @@ record Keys(ByteString start, ByteString end) {
     /** As a start, the lowest key; as an end, no upper bound. */
     static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
+    /**
+     * Ends the range of every prefix. The client keeps its {@link CommitMarkers} behind it, so that no read, watch, condition or
+     * deletion of that prefix meets them. Text has no byte 0xff, and a binary UUID at most 16.
+     */
+    static final ByteString RESERVED = ByteString.fromHex("ff".repeat(17));
+
     static ByteString encode(String key) {
         if (key.isEmpty()) {
             throw new IllegalArgumentException("the key or prefix is empty");

@@ -7,7 +7,6 @@ import io.metastore.api.rpc.DeleteRangeResponse;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
@@ -43,7 +42,8 @@ record KvCalls(Rpc rpc) {
                 .setSerializable(query.isSerializable())
                 .setCountOnly(true)
                 .build();
-        return rpc.call(KVGrpc.getRangeMethod(), request).thenApply(RangeResponse::getCount);
+        return rpc.call(KVGrpc.getRangeMethod(), request)
+                .thenApply(response -> Math.min(response.getCount(), query.limit()));
     }
 
     CompletableFuture<Long> put(String key, byte[] value, long leaseId) {
@@ -106,16 +106,21 @@ record KvCalls(Rpc rpc) {
                 response.getSucceeded(), response.getHeader().getRevision(), new TxnReads(reads, prefixes));
     }
 
-    private Compare.Builder compare(Condition condition) {
+    Compare.Builder compare(Condition condition) {
+        Keys keys = rpc.namespace().select(condition.keys());
         Compare.Builder compare = Compare.newBuilder()
-                .setKey(rpc.namespace().encode(condition.key()))
-                .setResult(Compare.CompareResult.EQUAL);
+                .setKey(keys.start())
+                .setRangeEnd(keys.end())
+                .setResult(
+                        switch (condition.relation()) {
+                            case EQUAL -> Compare.CompareResult.EQUAL;
+                            case LESS -> Compare.CompareResult.LESS;
+                            case GREATER -> Compare.CompareResult.GREATER;
+                        });
         return switch (condition.kind()) {
-            case EXISTS ->
-                compare.setTarget(Compare.CompareTarget.VERSION)
-                        .setResult(Compare.CompareResult.GREATER)
-                        .setVersion(0);
-            case VERSION -> compare.setTarget(Compare.CompareTarget.VERSION).setVersion(condition.version());
+            case LEASE -> compare.setTarget(Compare.CompareTarget.LEASE).setLease(condition.leaseId());
+            case EXISTS, VERSION ->
+                compare.setTarget(Compare.CompareTarget.VERSION).setVersion(condition.version());
             case VALUE ->
                 compare.setTarget(Compare.CompareTarget.VALUE).setValue(ByteString.copyFrom(condition.value()));
             case CREATE_REVISION ->
@@ -131,7 +136,9 @@ record KvCalls(Rpc rpc) {
                 request.setRequestRange(rpc.namespace()
                         .select(op.isPrefix() ? Query.prefix(op.key()) : Query.key(op.key()))
                         .range());
-            case PUT -> request.setRequestPut(putRequest(op.key(), op.value()).setLease(op.leaseId()));
+            case PUT ->
+                request.setRequestPut(
+                        putRequest(op.key(), op.value()).setLease(op.leaseId()).setIgnoreLease(op.keepsLease()));
             case DELETE ->
                 request.setRequestDeleteRange(rpc.namespace().single(op.key()).delete());
             case DELETE_PREFIX ->

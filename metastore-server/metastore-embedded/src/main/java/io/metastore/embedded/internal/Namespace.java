@@ -46,16 +46,14 @@ record Namespace(ByteString root) {
     private Keys range(String start, String end) {
         ByteString first = start.isEmpty() ? root.concat(Keys.ZERO) : encode(start);
         if (end.isEmpty()) {
-            return new Keys(first, root.isEmpty() ? Keys.ZERO : endOf(root));
+            return new Keys(first, endOf(root));
         }
         // No key is below a single zero byte, but etcd takes that end as no bound.
         return end.equals("\0") ? range("\1", "\1") : new Keys(first, encode(end));
     }
 
     private static ByteString endOf(ByteString prefix) {
-        byte[] end = prefix.toByteArray();
-        end[end.length - 1]++; // cannot overflow: UTF-8 has no byte 0xff
-        return ByteString.copyFrom(end);
+        return prefix.concat(Keys.RESERVED);
     }
 
     KeyValue decode(io.metastore.api.rpc.KeyValue stored) {

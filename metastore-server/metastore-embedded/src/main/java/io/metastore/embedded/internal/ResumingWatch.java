@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * The application's side of a watch: its lifetime, and the bounded queue in front of its listener. {@link WatchMultiplexer}
  * keeps it registered on a member. Thread-safe.
  */
-final class ResumingWatch implements Watch, Futures.Releasable {
+public final class ResumingWatch implements Watch, Futures.Releasable {
     /** The proxy keeps its first client's token until all its watches have ended, which can take some attempts. */
     private static final int MAX_PROXY_DENIALS = 10;
 
@@ -320,6 +321,21 @@ final class ResumingWatch implements Watch, Futures.Releasable {
         } else {
             deliveries.execute(task);
         }
+    }
+
+    /**
+     * Passes on the revision up to which the listener has received all events, once it has those that are queued. It also
+     * requests a progress notification, which a later call can report.
+     */
+    public void checkProgress(LongConsumer delivered) {
+        group.requestProgress(() -> {
+            long revision = cursor.next() - 1;
+            afterQueuedEvents(() -> {
+                if (!isClosed()) {
+                    delivered.accept(revision);
+                }
+            });
+        });
     }
 
     /** The listener first receives the events that precede the failure. */

@@ -11,7 +11,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** Sends requests and converts their failures. Its futures complete on internal threads, which must never run application code. */
-record Rpc(ClientRuntime runtime, Invoker invoker, Namespace namespace, WatchGroups watches, LeaseRenewer renewer) {
+record Rpc(
+        ClientRuntime runtime,
+        Invoker invoker,
+        Namespace namespace,
+        WatchGroups watches,
+        LeaseRenewer renewer,
+        CommitMarkers markers) {
     /** A stream carries one token, so each login has its own streams. Views with another timeout or namespace share them. */
     static Rpc of(ClientRuntime runtime, Invoker invoker) {
         Invoker streams = invoker.withTimeout(Comparators.max(invoker.timeout(), ClientRuntime.DEFAULT_TIMEOUT));
@@ -20,7 +26,8 @@ record Rpc(ClientRuntime runtime, Invoker invoker, Namespace namespace, WatchGro
                 invoker,
                 Namespace.NONE,
                 new WatchGroups(runtime, streams),
-                new LeaseRenewer(runtime, streams, System::nanoTime));
+                new LeaseRenewer(runtime, streams, System::nanoTime),
+                new CommitMarkers());
     }
 
     <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
@@ -55,7 +62,7 @@ record Rpc(ClientRuntime runtime, Invoker invoker, Namespace namespace, WatchGro
     }
 
     private Rpc withRouter(Router router) {
-        return new Rpc(runtime, invoker.withRouter(router), namespace, watches, renewer);
+        return new Rpc(runtime, invoker.withRouter(router), namespace, watches, renewer, markers);
     }
 
     Duration timeout() {
@@ -63,20 +70,20 @@ record Rpc(ClientRuntime runtime, Invoker invoker, Namespace namespace, WatchGro
     }
 
     Rpc withTimeout(Duration timeout) {
-        return new Rpc(runtime, invoker.withTimeout(timeout), namespace, watches, renewer);
+        return new Rpc(runtime, invoker.withTimeout(timeout), namespace, watches, renewer, markers);
     }
 
     Rpc in(Namespace other) {
-        return new Rpc(runtime, invoker, other, watches, renewer);
+        return new Rpc(runtime, invoker, other, watches, renewer, markers);
     }
 
     /** Locks and revocations must not wait for a burst of other calls. */
     Rpc urgent() {
-        return new Rpc(runtime, invoker.urgent(), namespace, watches, renewer);
+        return new Rpc(runtime, invoker.urgent(), namespace, watches, renewer, markers);
     }
 
     /** See {@link Invoker#repeatable}. */
     Rpc repeatable() {
-        return new Rpc(runtime, invoker.repeatable(), namespace, watches, renewer);
+        return new Rpc(runtime, invoker.repeatable(), namespace, watches, renewer, markers);
     }
 }

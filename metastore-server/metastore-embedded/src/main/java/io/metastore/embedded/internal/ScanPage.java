@@ -42,15 +42,22 @@ final class ScanPage implements Page, Scan {
     }
 
     private static CompletableFuture<ScanPage> fetch(Rpc rpc, Query query, Keys keys, int limit) {
-        RangeRequest request = keys.range()
-                .setLimit(limit)
+        boolean isPaged = query.order() == Query.Order.KEY;
+        RangeRequest.Builder request = keys.range()
+                .setLimit(isPaged ? limit : query.limit())
                 .setRevision(query.revision())
                 .setKeysOnly(query.isKeysOnly())
-                .setSerializable(query.isSerializable())
-                .build();
-        return rpc.call(KVGrpc.getRangeMethod(), request)
+                .setSerializable(query.isSerializable());
+        if (!isPaged) {
+            request.setSortTarget(RangeRequest.SortTarget.CREATE)
+                    .setSortOrder(
+                            query.order() == Query.Order.OLDEST_FIRST
+                                    ? RangeRequest.SortOrder.ASCEND
+                                    : RangeRequest.SortOrder.DESCEND);
+        }
+        return rpc.call(KVGrpc.getRangeMethod(), request.build())
                 .thenApply(response -> new ScanPage(rpc, query, limit, response))
-                .exceptionallyCompose(failure -> limit > 1 && Errors.isTooLarge(failure)
+                .exceptionallyCompose(failure -> isPaged && limit > 1 && Errors.isTooLarge(failure)
                         ? fetch(rpc, query, keys, Math.max(1, limit / SHRINK_FACTOR))
                         : CompletableFuture.failedFuture(failure));
     }
@@ -88,12 +95,12 @@ final class ScanPage implements Page, Scan {
 
     @Override
     public long count() {
-        return response.getCount();
+        return Math.min(response.getCount(), query.limit());
     }
 
     @Override
     public boolean hasNext() {
-        return response.getMore();
+        return response.getMore() && query.order() == Query.Order.KEY;
     }
 
     @Override

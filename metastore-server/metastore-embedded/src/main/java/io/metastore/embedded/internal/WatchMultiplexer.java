@@ -145,6 +145,17 @@ final class WatchMultiplexer {
                 }));
     }
 
+    /** Also runs the task on this group's executor. */
+    void requestProgress(Runnable task) {
+        serial.execute(() -> {
+            WatchStream open = stream;
+            if (open != null) {
+                open.ifOpen(open::requestProgress);
+            }
+            task.run();
+        });
+    }
+
     void onAccepted() {
         pause = Duration.ZERO;
         timeoutDetail = "";

@@ -2,6 +2,7 @@ package io.metastore.embedded.recipes;
 
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.Leadership;
+import io.metastore.embedded.client.Lease;
 import io.metastore.embedded.internal.Futures;
 import java.util.concurrent.CompletableFuture;
 
@@ -37,8 +38,8 @@ final class LatchTerm implements Leadership {
     }
 
     @Override
-    public long leaseId() {
-        return held.leaseId();
+    public Lease lease() {
+        return held.lease();
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.metastore.api.LockQueue;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.WatchEvent;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -50,7 +51,7 @@ public final class LeaderObserver extends Recipe {
     @Override
     void runOnce() {
         List<KeyValue> candidates = new ArrayList<>();
-        long next = scan(client, prefix, entry -> {
+        long next = scan(client, Query.prefix(prefix), entry -> {
                     if (isCandidate(entry.key())) {
                         candidates.add(entry);
                     }

@@ -10,6 +10,7 @@ import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.Page;
+import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.internal.ClientRuntime;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe. A recipe calls its listener on one thread at a time, and logs the exceptions that it throws.
  */
 public abstract sealed class Recipe implements AutoCloseable
-        permits LeaderLatch, LeaderObserver, PrefixCache, Registration {
+        permits LeaderLatch, LeaderObserver, PrefixCache, QueueConsumer, Registration {
     private static final Logger LOG = LoggerFactory.getLogger(Recipe.class);
     private static final Set<Reason> MISCONFIGURED =
             Set.of(Reason.INVALID_REQUEST, Reason.UNAUTHENTICATED, Reason.PERMISSION_DENIED);
@@ -80,8 +81,8 @@ public abstract sealed class Recipe implements AutoCloseable
     }
 
     /**
-     * Stops the recipe and releases its lease and watch. It waits up to two seconds for a running listener, and five more for
-     * the cluster to confirm the release; {@link #whenClosed} has no such limits. Idempotent, and safe on any thread, including a
+     * Stops the recipe and releases its lease and watch. It waits up to two seconds for a running listener, and then for
+     * the cluster to confirm the release, as {@link io.metastore.embedded.client.Lease#close} does. Idempotent, and safe on any thread, including a
      * listener's or a shutdown hook. On the recipe's own thread it returns at once, and the release follows.
      */
     @Override
@@ -211,10 +212,10 @@ public abstract sealed class Recipe implements AutoCloseable
         }
     }
 
-    /** Passes all keys with a prefix to {@code action}, and returns their revision. */
-    final long scan(AsyncMetaStoreClient client, String prefix, Consumer<KeyValue> action) {
+    /** Passes all keys of a query to {@code action}, and returns their revision. */
+    final long scan(AsyncMetaStoreClient client, Query query, Consumer<KeyValue> action) {
         try {
-            Page page = await(client.scan(prefix, pageSize));
+            Page page = await(client.read(query.inPagesOf(pageSize)));
             page.entries().forEach(action);
             while (page.hasNext()) {
                 page = await(page.next());

@@ -14,6 +14,7 @@ import io.metastore.embedded.client.TxnResult;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,9 @@ public final class Registration extends Recipe {
         this.ttl = ttl;
     }
 
-    /** Registers in the background; see {@link #whenReady}. The key outlives a crashed process by at most {@code ttl}. */
+    /** Registers in the background; see {@link #whenReady}. The key outlives a crashed process by {@code ttl}, and by an
+     * election more if the Raft leader has failed with it.
+     */
     public static Registration start(MetaStoreClient client, String key, String value, Duration ttl) {
         return start(client, key, value.getBytes(StandardCharsets.UTF_8), ttl);
     }
@@ -114,8 +117,12 @@ public final class Registration extends Recipe {
 
     /** Returns whether the key was written and is not known to be lost. Sends no request. */
     public boolean isRegistered() {
-        Lease current = lease;
-        return written && current != null && current.isAlive();
+        return lease().isPresent();
+    }
+
+    /** Returns the key's lease while it is registered, for other keys that must vanish with it. Do not close the lease. */
+    public Optional<Lease> lease() {
+        return Optional.ofNullable(lease).filter(current -> written && current.isAlive());
     }
 
     @Override

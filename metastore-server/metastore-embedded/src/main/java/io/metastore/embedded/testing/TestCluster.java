@@ -2,15 +2,14 @@ package io.metastore.embedded.testing;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grpc.Channel;
 import io.metastore.embedded.StartupException;
 import io.metastore.embedded.client.Admin;
 import io.metastore.embedded.client.ClusterMember;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.internal.ClientRuntime;
-import io.metastore.embedded.internal.Join;
-import io.metastore.embedded.internal.LocalMember;
-import io.metastore.embedded.internal.LocalRouter;
+import io.metastore.embedded.internal.member.Join;
+import io.metastore.embedded.internal.member.LocalMember;
+import io.metastore.embedded.internal.member.LocalRouter;
 import io.metastore.embedded.internal.setup.Flags;
 import io.metastore.embedded.internal.setup.TempDirectory;
 import io.metastore.embedded.internal.setup.TestAuthority;
@@ -94,7 +93,7 @@ public final class TestCluster implements AutoCloseable {
             flags.put(Flag.TRUSTED_CA_FILE, clientCa.certificate().toString());
         }
         auth = builder.auth;
-        client = newClient(new LocalRouter(this::readyChannels));
+        client = newClient(new LocalRouter(this::runningMajority, null));
     }
 
     /** Starts a cluster of in-memory members and waits until all are ready. */
@@ -446,8 +445,8 @@ public final class TestCluster implements AutoCloseable {
         return auth ? anonymous.withCredentials(ROOT_USER, ROOT_PASSWORD) : anonymous;
     }
 
-    private List<Channel> readyChannels() {
-        return majority().stream().flatMap(member -> member.channel().stream()).toList();
+    private List<LocalMember> runningMajority() {
+        return majority().stream().flatMap(member -> member.run().stream()).toList();
     }
 
     /** Returns the running members that can reach a quorum. */
@@ -486,7 +485,9 @@ public final class TestCluster implements AutoCloseable {
             start.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException failed) {
             Throwable cause = requireNonNull(failed.getCause());
-            throw new StartupException(String.valueOf(cause.getMessage()), cause);
+            throw cause instanceof StartupException known
+                    ? known
+                    : new StartupException(StartupException.Reason.OTHER, String.valueOf(cause.getMessage()), cause);
         } catch (TimeoutException late) {
             throw new IllegalStateException("the members were not ready within " + TIMEOUT.toSeconds() + " s", late);
         } catch (InterruptedException interrupted) {
@@ -632,7 +633,10 @@ public final class TestCluster implements AutoCloseable {
                 return cluster;
             } catch (IOException failure) {
                 cluster.close();
-                throw new StartupException("cannot write the TLS certificate: " + failure.getMessage(), failure);
+                throw new StartupException(
+                        StartupException.Reason.OTHER,
+                        "cannot write the TLS certificate: " + failure.getMessage(),
+                        failure);
             } catch (RuntimeException | Error failure) {
                 cluster.close();
                 throw failure;

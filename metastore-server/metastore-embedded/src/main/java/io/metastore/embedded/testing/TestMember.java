@@ -2,8 +2,8 @@ package io.metastore.embedded.testing;
 
 import io.grpc.Channel;
 import io.metastore.embedded.client.MetaStoreClient;
-import io.metastore.embedded.internal.LocalMember;
-import io.metastore.embedded.internal.LocalRouter;
+import io.metastore.embedded.internal.member.LocalMember;
+import io.metastore.embedded.internal.member.LocalRouter;
 import io.metastore.server.MemberControl;
 import io.metastore.server.internal.base.files.FileTrees;
 import java.io.IOException;
@@ -53,7 +53,7 @@ public final class TestMember {
 
     /** Returns an in-process client that uses only this member. With authentication it logs in as root. */
     public MetaStoreClient client() {
-        return cluster.newClient(LocalRouter.of(this::channel));
+        return cluster.newClient(new LocalRouter(() -> run().stream().toList(), null));
     }
 
     /** Returns whether the member has been started and has not stopped since. It may still be waiting for a quorum. */

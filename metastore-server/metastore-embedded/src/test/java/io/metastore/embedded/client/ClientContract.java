@@ -55,4 +55,11 @@ abstract class ClientContract {
             super(backend);
         }
     }
+
+    @Nested
+    class Transactions extends TransactContract {
+        Transactions() {
+            super(backend);
+        }
+    }
 }

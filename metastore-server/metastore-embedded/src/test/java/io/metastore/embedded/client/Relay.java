@@ -8,8 +8,10 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -24,6 +26,7 @@ public final class Relay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Set<Socket> muted = ConcurrentHashMap.newKeySet();
+    private final Map<Socket, CompletableFuture<Void>> held = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile URI target;
     private final AtomicBoolean mutesNext = new AtomicBoolean();
@@ -65,6 +68,13 @@ public final class Relay implements AutoCloseable {
 
     void mute() {
         muted.addAll(sockets);
+    }
+
+    /** Delays what clients send on the open connections, until the result is completed. */
+    CompletableFuture<Void> holdRequests() {
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        sockets.forEach(socket -> held.put(socket, released));
+        return released;
     }
 
     void disconnect() throws IOException {
@@ -121,6 +131,7 @@ public final class Relay implements AutoCloseable {
             to.setTcpNoDelay(true);
             for (Chunk chunk = inFlight.take(); chunk.bytes().length > 0; chunk = inFlight.take()) {
                 TimeUnit.NANOSECONDS.sleep(chunk.arrivalNanos() - System.nanoTime());
+                held.getOrDefault(from, CompletableFuture.completedFuture(null)).get();
                 if (!muted.contains(to)) {
                     to.getOutputStream().write(chunk.bytes());
                 }

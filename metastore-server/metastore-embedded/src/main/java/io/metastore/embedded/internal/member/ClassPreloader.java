@@ -1,4 +1,4 @@
-package io.metastore.embedded.internal;
+package io.metastore.embedded.internal.member;
 
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.metastore.api.rpc.AuthGrpc;

@@ -1,4 +1,4 @@
-package io.metastore.embedded.internal;
+package io.metastore.embedded.internal.member;
 
 import static java.util.Objects.requireNonNull;
 
@@ -8,6 +8,8 @@ import io.metastore.embedded.client.ClusterMember;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.OutcomeUnknownException;
+import io.metastore.embedded.internal.Errors;
+import io.metastore.embedded.internal.Futures;
 import io.metastore.server.config.Flag;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
@@ -65,7 +67,12 @@ public final class Join {
         try {
             return new Join(cluster, flags).start(blockedPeers, isTemporary);
         } catch (MetaStoreException | StartException | IOException failure) {
-            throw new StartupException("cannot join the cluster: " + failure.getMessage(), failure);
+            throw new StartupException(
+                    failure instanceof StartException known && known.kind() != StartException.Kind.OTHER
+                            ? LocalMember.reasonOf(known)
+                            : StartupException.Reason.JOIN_FAILED,
+                    "cannot join the cluster: " + failure.getMessage(),
+                    failure);
         }
     }
 

@@ -1,13 +1,19 @@
-package io.metastore.embedded.internal;
+package io.metastore.embedded.internal.member;
 
 import io.grpc.Channel;
 import io.metastore.embedded.StartupException;
 import io.metastore.embedded.client.Admin;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.internal.CallerThread;
+import io.metastore.embedded.internal.ClientRuntime;
+import io.metastore.embedded.internal.Errors;
+import io.metastore.embedded.internal.Futures;
 import io.metastore.embedded.metrics.MetricsSink;
+import io.metastore.internal.remote.Connectivity;
 import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
+import io.metastore.server.data.StartException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
@@ -32,6 +38,7 @@ public final class LocalMember implements AutoCloseable {
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
 
     private volatile boolean leaving;
+    private volatile boolean closed;
 
     /**
      * Configures the member. The caller must {@link #start} it.
@@ -66,14 +73,41 @@ public final class LocalMember implements AutoCloseable {
                     } finally {
                         settled.complete(null);
                     }
+                })
+                .exceptionally(failure -> {
+                    throw startupFailure(failure);
                 });
+    }
+
+    /** Converts the server's exception, whose class is relocated. */
+    public StartupException startupFailure(Throwable failure) {
+        Throwable cause = Errors.unwrap(failure);
+        if (cause instanceof StartupException known) {
+            return known;
+        }
+        StartupException.Reason reason =
+                cause instanceof StartException start && start.kind() != StartException.Kind.OTHER
+                        ? reasonOf(start)
+                        : otherReason();
+        return new StartupException(reason, String.valueOf(cause.getMessage()), cause);
+    }
+
+    static StartupException.Reason reasonOf(StartException failure) {
+        return StartupException.Reason.valueOf(failure.kind().name());
+    }
+
+    private StartupException.Reason otherReason() {
+        if (server.isRemoved()) {
+            return StartupException.Reason.REMOVED;
+        }
+        return closed ? StartupException.Reason.CANCELLED : StartupException.Reason.OTHER;
     }
 
     /** A learner rejects most requests, so one that will become a voter is not ready before that. */
     private void awaitPromotion() {
         while (control.promotesItself() && !control.isVoter()) {
             if (isTerminated()) {
-                throw new StartupException("the member stopped before its promotion", null);
+                throw new StartupException(otherReason(), "the member stopped before its promotion", null);
             }
             Futures.sleep(POLL_PAUSE);
         }
@@ -140,9 +174,25 @@ public final class LocalMember implements AutoCloseable {
                 : Optional.empty();
     }
 
+    /** Returns what a remote client's probe of this member would find. */
+    public Connectivity connectivity() {
+        if (!ready.isDone()) {
+            return Connectivity.CONNECTING;
+        }
+        if (channel().isEmpty()) {
+            return Connectivity.DISCONNECTED;
+        }
+        try {
+            return control.leaderId() == 0 ? Connectivity.DEGRADED : Connectivity.CONNECTED;
+        } catch (IllegalStateException stoppedMeanwhile) {
+            return Connectivity.DISCONNECTED;
+        }
+    }
+
     /** Waits until a canceled join is undone, because the caller may close the client that undoes it next. */
     @Override
     public void close() {
+        closed = true;
         // A callback of whenTerminated can run on the starting thread, which must not wait for itself.
         boolean isRunning = !server.whenTerminated().isDone();
         server.close();

@@ -1,4 +1,4 @@
-package io.metastore.embedded.internal;
+package io.metastore.embedded.internal.member;
 
 import io.metastore.embedded.metrics.MetricsSink;
 import io.metastore.embedded.metrics.MetricsSink.Kind;

@@ -3,6 +3,8 @@ package io.metastore.embedded.internal.tracing;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
+import io.metastore.internal.remote.CallListener;
+import io.metastore.internal.remote.Connectivity;
 import io.metastore.internal.remote.Route;
 import io.metastore.internal.remote.Router;
 import org.jspecify.annotations.Nullable;
@@ -32,5 +34,15 @@ public record TracingRouter(Router local, @Nullable ClientInterceptor trace) imp
         }
         Channel channel = ClientInterceptors.intercept(route.channel(), trace);
         return () -> channel;
+    }
+
+    @Override
+    public Connectivity connectivity() {
+        return local.connectivity();
+    }
+
+    @Override
+    public @Nullable CallListener callListener() {
+        return local.callListener();
     }
 }

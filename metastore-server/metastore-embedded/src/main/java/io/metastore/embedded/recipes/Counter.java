@@ -1,0 +1,107 @@
+package io.metastore.embedded.recipes;
+
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.Transaction;
+import io.metastore.embedded.internal.Futures;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * A number in one key, in decimal. Each addition is applied exactly once, as in {@link MetaStoreClient#transact}, so increments
+ * never return the same value twice. Thread-safe. Share one instance: concurrent additions then share a transaction.
+ */
+public final class Counter {
+    private final MetaStoreClient client;
+    private final String key;
+    /** Runs the transactions, so that an interrupt of one caller does not fail the others. */
+    private final Executor threads;
+
+    // Guarded by this.
+    private final List<Addition> waiting = new ArrayList<>();
+    private boolean committing;
+
+    private record Addition(long delta, CompletableFuture<Long> result) {}
+
+    private Counter(MetaStoreClient client, String key) {
+        this.client = client;
+        this.key = Recipe.requireName(key);
+        this.threads = new RecipeThreads(client.async());
+    }
+
+    /** Sends no request. The counter is 0 while the key is absent. */
+    public static Counter on(MetaStoreClient client, String key) {
+        return new Counter(client, key);
+    }
+
+    public long get() {
+        return client.transact(tx -> tx.getLong(key));
+    }
+
+    /** Adds 1, and returns the new value. */
+    public long increment() {
+        return add(1);
+    }
+
+    /**
+     * Adds a number, which may be negative, and returns the new value.
+     *
+     * @throws RejectedException if the counter would overflow, or as {@link MetaStoreClient#transact} does
+     */
+    public long add(long delta) {
+        Addition addition = new Addition(delta, new CompletableFuture<>());
+        boolean starts;
+        synchronized (this) {
+            waiting.add(addition);
+            starts = !committing;
+            committing = true;
+        }
+        if (starts) {
+            threads.execute(this::commitAll);
+        }
+        return Futures.await(addition.result());
+    }
+
+    private void commitAll() {
+        for (List<Addition> batch = takeWaiting(); !batch.isEmpty(); batch = takeWaiting()) {
+            commit(batch);
+        }
+    }
+
+    private synchronized List<Addition> takeWaiting() {
+        List<Addition> batch = List.copyOf(waiting);
+        waiting.clear();
+        committing = !batch.isEmpty();
+        return batch;
+    }
+
+    private void commit(List<Addition> batch) {
+        try {
+            client.transact(tx -> addAll(tx, batch)).forEach(Runnable::run);
+        } catch (RuntimeException | Error failure) {
+            batch.forEach(addition -> addition.result().completeExceptionally(failure));
+        }
+    }
+
+    /** Returns the responses to the callers, for after the commit. */
+    private List<Runnable> addAll(Transaction tx, List<Addition> batch) {
+        List<Runnable> responses = new ArrayList<>();
+        long value = tx.getLong(key);
+        for (Addition addition : batch) {
+            try {
+                long sum = Math.addExact(value, addition.delta());
+                responses.add(() -> addition.result().complete(sum));
+                value = sum;
+            } catch (ArithmeticException overflow) {
+                responses.add(() -> addition.result()
+                        .completeExceptionally(new RejectedException(
+                                Reason.INVALID_REQUEST, "the counter " + key + " would overflow")));
+            }
+        }
+        tx.put(key, value);
+        return responses;
+    }
+}

@@ -37,6 +37,7 @@ final class BandwidthProbes extends Http2FrameListenerDecorator {
     private final WriteCoalescingHandler output;
     private long bytesAtLastAck;
     private @Nullable Delayed delayed;
+    private boolean cancelsOnClose;
 
     private record Delayed(ChannelHandlerContext context, Future<?> timer) {}
 
@@ -59,6 +60,7 @@ final class BandwidthProbes extends Http2FrameListenerDecorator {
                     acknowledge();
                     context.flush();
                 };
+                cancelOnClose(context);
                 delayed = new Delayed(
                         context, context.executor().schedule(timeout, MAX_DELAY_MILLIS, TimeUnit.MILLISECONDS));
             } else {
@@ -66,6 +68,18 @@ final class BandwidthProbes extends Http2FrameListenerDecorator {
             }
         }
         listener.onPingRead(context, data);
+    }
+
+    /** The timer would keep a closed connection's objects alive for long enough to reach the old generation. */
+    private void cancelOnClose(ChannelHandlerContext context) {
+        if (!cancelsOnClose) {
+            cancelsOnClose = true;
+            context.channel().closeFuture().addListener(closed -> {
+                if (delayed != null) {
+                    delayed.timer.cancel(false);
+                }
+            });
+        }
     }
 
     private boolean isDue() {

@@ -57,6 +57,17 @@ class BandwidthProbesTest {
         assertThat(afterMaxDelay()).isEqualTo(ACK + PROBE);
     }
 
+    @Test
+    void noTimerOutlivesTheConnection() {
+        assertThat(receive(PING + PROBE)).isEmpty();
+        assertThat(channel.runScheduledPendingTasks()).isPositive();
+
+        // EmbeddedChannel.close would cancel all timers itself.
+        channel.unsafe().close(channel.voidPromise());
+
+        assertThat(channel.runScheduledPendingTasks()).isEqualTo(-1);
+    }
+
     private String receive(String hex) {
         channel.writeInbound(bytes(hex));
         return sent();

@@ -22,8 +22,13 @@ final class MessageWriter {
     private static final char LINE_SEPARATOR = '\u2028';
     private static final char PARAGRAPH_SEPARATOR = '\u2029';
 
+    /** Values are encoded in chunks, so that a large response leaves little garbage. A multiple of 3 needs no padding. */
+    private static final int CHUNK_BYTES = 192;
+
     private final ByteBuf target;
     private final boolean streamed;
+    private final byte[] chunk = new byte[CHUNK_BYTES];
+    private final byte[] encodedChunk = new byte[CHUNK_BYTES / 3 * 4];
 
     /**
      * @param streamed whether the message is part of a streamed line, in which Go escapes characters that are unsafe in
@@ -92,7 +97,12 @@ final class MessageWriter {
 
     private void writeBase64(ByteString bytes) {
         target.writeByte('"');
-        target.writeBytes(Base64.getEncoder().encode(bytes.toByteArray()));
+        int at = 0;
+        for (; bytes.size() - at >= CHUNK_BYTES; at += CHUNK_BYTES) {
+            bytes.substring(at, at + CHUNK_BYTES).copyTo(chunk, 0);
+            target.writeBytes(encodedChunk, 0, Base64.getEncoder().encode(chunk, encodedChunk));
+        }
+        target.writeBytes(Base64.getEncoder().encode(bytes.substring(at).toByteArray()));
         target.writeByte('"');
     }
 

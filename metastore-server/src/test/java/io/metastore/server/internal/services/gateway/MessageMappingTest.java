@@ -1,5 +1,6 @@
 package io.metastore.server.internal.services.gateway;
 
+import java.util.Base64;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -64,6 +65,18 @@ class MessageMappingTest {
         ByteBuf target = Unpooled.buffer();
         new MessageWriter(target, inLine).write(message, SHAPES.of(message.getDescriptorForType()));
         return target.toString(UTF_8);
+    }
+
+    @Test
+    void bytesOfEveryLengthAreOneBase64String() {
+        for (int length = 1; length < 1000; length++) {
+            byte[] key = new byte[length];
+            new Random(length).nextBytes(key);
+            RangeRequest request =
+                    RangeRequest.newBuilder().setKey(ByteString.copyFrom(key)).build();
+            assertThat(write(request, false))
+                    .isEqualTo("{\"key\":\"" + Base64.getEncoder().encodeToString(key) + "\"}");
+        }
     }
 
     @ParameterizedTest

@@ -63,6 +63,7 @@ final class RocksDatabase implements AutoCloseable {
     final RocksDB db;
     final HistoryCompression compression;
     final LongKeys longKeys;
+    final EarlyFlush earlyFlush = new EarlyFlush(this);
     final ReadOptions reads;
     final ReadOptions uncachedReads;
     final WriteOptions writes;

@@ -160,6 +160,7 @@ public final class RocksEngine implements KvEngine {
             RocksDatabase open = database;
             open.db.write(open.writes, nativeBatch);
             open.compression.written(ours.bytes());
+            open.earlyFlush.written(ours.bytes());
             if (ours.longKeyBytes() > 0) {
                 open.longKeys.written(ours.longKeyBytes());
             }

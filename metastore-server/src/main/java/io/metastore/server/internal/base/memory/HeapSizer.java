@@ -3,136 +3,128 @@ package io.metastore.server.internal.base.memory;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 
 /**
- * Grows the heap under sustained load and shrinks it when the load is over. The serial collector resizes its generations
- * only in a full GC, and may not run one before the heap reaches its maximum. Not thread-safe.
+ * Keeps the heap at a multiple of the live data. The serial collector resizes it only in a full GC, and may not run one
+ * before the heap reaches its maximum, so this class starts one in three cases:
+ *
+ * <ul>
+ *   <li>The member has become busy. The young generation grows to the size of the live data, plus as much again per core,
+ *       because each core allocates and all wait for every young GC.
+ *   <li>The old generation has tripled since the last full GC.
+ *   <li>The load is light, and the heap has grown.
+ * </ul>
+ *
+ * <p>A full GC takes longer with more live data, so each one delays the next by a multiple of its pause. Not thread-safe.
  */
 public final class HeapSizer {
-    public static final Duration INTERVAL = Duration.ofSeconds(1);
+    public static final Duration INTERVAL = Duration.ofMillis(250);
 
-    /** A small heap may be collected this often per tick indefinitely. */
-    private static final int TOLERATED_COLLECTIONS = 3;
-    /** This many extra collections cost several times as much as the full GC that grows the heap. */
-    private static final int EXCESS_COLLECTIONS = 55;
-    /** A window of this many ticks is quiet if it has at most one collection, and few requests. */
-    private static final int QUIET_TICKS = 15;
+    /** A light load allocates at most this per tick: three collections per second of the smallest young generation. */
+    private static final long LIGHT_BYTES_PER_TICK = 6L << 20;
+    /** The young GCs for this many more bytes cost about twice as much as the full GC that grows the heap. */
+    private static final long BUSY_BYTES = 448L << 20;
 
-    /** Health checks and monitoring do not keep a member from being idle. */
-    private static final int QUIET_REQUESTS = 30;
-
+    private static final int SHRUNK_FREE_PERCENT = 10;
+    private static final int LIGHT_FREE_PERCENT = 30;
+    private static final int MAX_FREE_PERCENT = 90;
+    private static final int OLD_GROWTH_FACTOR = 3;
     private static final long WORTH_RELEASING_BYTES = 16L << 20;
-    private static final long SMALL_GARBAGE_BYTES = 128L << 20;
-    private static final long LARGE_GARBAGE_BYTES = 384L << 20;
+
+    /** Full GCs take at most 5 % of the time. */
+    private static final int PAUSES_BETWEEN_COLLECTIONS = 20;
+    /** Those that only release memory take 0.2 %, so that they stay out of the p99 latency. */
+    private static final int PAUSES_BEFORE_SHRINKING = 500;
 
     /** The JVM's heap. */
     interface Heap {
-        long usedBytes();
-
         long committedBytes();
 
-        long collections();
+        long oldBytes();
 
-        /** Sets whether full GCs leave much or little free space. */
-        void setSpacious(boolean spacious);
+        /** The bytes that young GCs have collected since the previous call. */
+        long takeAllocatedBytes();
 
-        void collect();
+        boolean canGrowYoung();
 
-        /** Runs a full GC that leaves almost no free space. Later ones leave little. */
-        void shrink();
+        /** Sets the free share of the old generation after a full GC. The young generation gets the old one's size. */
+        void setFreePercent(int percent);
+
+        /** Runs a full GC, and returns its pause. */
+        Duration collect();
     }
 
     private final Heap heap;
-    private final LongSupplier requests;
+    private final int busyFreePercent;
     private final BooleanSupplier largeRequest;
     private final Runnable releaseNative;
 
-    private boolean spacious;
-    private long collections;
-    private long excess;
-    private long liveBytes;
-    private long quietBytes;
-    private int windowTicks;
-    private long windowCollections;
-    private long requestsBeforeWindow;
+    /** A leaky bucket of allocated bytes. The member is busy from when it is full until it is empty. */
+    private long backlog;
 
-    HeapSizer(Heap heap, LongSupplier requests, BooleanSupplier largeRequest, Runnable releaseNative) {
+    private boolean busy;
+    private boolean grown;
+    private long liveBytes;
+    private long shrunkBytes;
+    private Duration pause = Duration.ZERO;
+    private Duration sinceCollection = Duration.ZERO;
+
+    HeapSizer(Heap heap, int cores, BooleanSupplier largeRequest, Runnable releaseNative) {
         this.heap = heap;
-        this.requests = requests;
-        this.requestsBeforeWindow = requests.getAsLong();
+        this.busyFreePercent = Math.min(MAX_FREE_PERCENT, 100 * cores / (cores + 1));
         this.largeRequest = largeRequest;
         this.releaseNative = releaseNative;
-        this.collections = heap.collections();
-        this.quietBytes = heap.committedBytes();
+        this.shrunkBytes = heap.committedBytes();
+        this.liveBytes = heap.oldBytes();
     }
 
     /**
      * Returns the sizer of this process. Empty if an embedding program owns the heap, or the operator chose its size or collector.
      *
-     * @param requests the number of reads and writes so far
      * @param largeRequest whether a request that may need much of the heap is being applied
      * @param releaseNative frees native memory when the load is over; must not block
      */
-    public static Optional<HeapSizer> ofProcess(
-            LongSupplier requests, BooleanSupplier largeRequest, Runnable releaseNative) {
+    public static Optional<HeapSizer> ofProcess(BooleanSupplier largeRequest, Runnable releaseNative) {
+        int cores = Runtime.getRuntime().availableProcessors();
         return Boolean.getBoolean("metastore.heap.elastic")
-                ? Optional.of(new HeapSizer(new HotSpotHeap(), requests, largeRequest, releaseNative))
+                ? HotSpotHeap.ifSerial().map(heap -> new HeapSizer(heap, cores, largeRequest, releaseNative))
                 : Optional.empty();
     }
 
     /** Call every {@link #INTERVAL}. */
     public void tick() {
-        long recent = heap.collections() - collections;
-        collections += recent;
-        excess = Math.max(0, excess + recent - TOLERATED_COLLECTIONS);
-        boolean quiet = completesQuietWindow(recent);
+        sinceCollection = sinceCollection.plus(INTERVAL);
+        backlog = Math.max(0, Math.min(BUSY_BYTES, backlog + heap.takeAllocatedBytes() - LIGHT_BYTES_PER_TICK));
+        busy = backlog == BUSY_BYTES || (busy && backlog > 0);
         if (largeRequest.getAsBoolean()) {
-            // GC pauses grow with the live data. Start no full GC, and if the JVM starts one, let it grow the heap
-            // enough to avoid another.
-            heap.setSpacious(true);
+            // Its objects are live. If the JVM starts a full GC, let it grow the heap enough to avoid another.
+            heap.setFreePercent(MAX_FREE_PERCENT);
             return;
         }
-        long used = heap.usedBytes();
-        liveBytes = Math.min(liveBytes, used);
-        if (quiet && (spacious || heap.committedBytes() > quietBytes + WORTH_RELEASING_BYTES)) {
-            heap.shrink();
-            collected(false);
-            excess = 0;
-            quietBytes = heap.committedBytes();
+        heap.setFreePercent(busy ? busyFreePercent : LIGHT_FREE_PERCENT);
+        long oldBytes = heap.oldBytes();
+        liveBytes = Math.min(liveBytes, oldBytes); // the JVM runs full GCs too
+        boolean grows = busy && !grown && heap.canGrowYoung();
+        if (backlog == 0
+                && heap.committedBytes() > shrunkBytes + WORTH_RELEASING_BYTES
+                && hasWaited(PAUSES_BEFORE_SHRINKING)) {
+            heap.setFreePercent(SHRUNK_FREE_PERCENT);
+            collect();
+            shrunkBytes = heap.committedBytes();
             releaseNative.run();
-        } else if (!spacious && excess >= EXCESS_COLLECTIONS) {
-            collect(true);
-        } else if (used - liveBytes > Math.max(2 * liveBytes, spacious ? LARGE_GARBAGE_BYTES : SMALL_GARBAGE_BYTES)) {
-            // Under load the same pause also grows the heap, which saves a second one.
-            collect(spacious || excess > 0);
+        } else if ((grows || oldBytes > OLD_GROWTH_FACTOR * Math.max(liveBytes, WORTH_RELEASING_BYTES)) && hasWaited(PAUSES_BETWEEN_COLLECTIONS)) {
+            collect();
         }
     }
 
-    private boolean completesQuietWindow(long recent) {
-        windowCollections += recent;
-        windowTicks++;
-        long served = requests.getAsLong();
-        // Collections reveal the load that is not counted, such as watches and lease renewals.
-        boolean busy = served - requestsBeforeWindow > QUIET_REQUESTS || windowCollections > 1;
-        if (!busy && windowTicks < QUIET_TICKS) {
-            return false;
-        }
-        windowCollections = 0;
-        windowTicks = 0;
-        requestsBeforeWindow = served;
-        return !busy;
+    private boolean hasWaited(int pauses) {
+        return sinceCollection.compareTo(pause.multipliedBy(pauses)) >= 0;
     }
 
-    private void collect(boolean leaveSpace) {
-        heap.setSpacious(leaveSpace);
-        heap.collect();
-        collected(leaveSpace);
-    }
-
-    private void collected(boolean leftSpace) {
-        spacious = leftSpace;
-        collections = heap.collections();
-        liveBytes = heap.usedBytes();
+    private void collect() {
+        pause = heap.collect();
+        sinceCollection = Duration.ZERO;
+        liveBytes = heap.oldBytes();
+        grown = busy;
     }
 }

@@ -51,13 +51,8 @@ final class ReplicaTasks {
         GuardedWorker identityWorker = threads.worker("history");
         threads.repeat(HistoryDriver.INTERVAL, () -> exits.history().tick(replica, identityWorker));
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
-        HeapSizer.ofProcess(this::operations, () -> replica.applier().hasWorkedFor(LONG_APPLY), this::flushWriteBuffers)
+        HeapSizer.ofProcess(() -> replica.applier().hasWorkedFor(LONG_APPLY), this::flushWriteBuffers)
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));
-    }
-
-    /** Grows with each applied entry and each range read. */
-    private long operations() {
-        return state.appliedIndex() + state.store().operations().ranges();
     }
 
     private void flushWriteBuffers() {

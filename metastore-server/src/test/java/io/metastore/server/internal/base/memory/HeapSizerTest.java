@@ -2,105 +2,146 @@ package io.metastore.server.internal.base.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HeapSizerTest {
-    private static final long LIVE = 20L << 20;
+    private static final long MIB = 1 << 20;
+    private static final long MAX_YOUNG = 152 * MIB;
+    private static final int LIGHT = 20;
+    private static final int HEAVY = 400;
 
+    private final FakeHeap heap = new FakeHeap();
     private final List<String> actions = new ArrayList<>();
-    private long used = LIVE;
-    private long collections;
-    private long requests;
-    private int requestsPerTick;
     private boolean largeRequest;
-    private final HeapSizer sizer =
-            new HeapSizer(new FakeHeap(), () -> requests, () -> largeRequest, () -> actions.add("release"));
+    private HeapSizer sizer = sizer(2);
 
+    /** Resizes its generations as the serial collector does with the launcher's options. */
     private final class FakeHeap implements HeapSizer.Heap {
-        private boolean spacious;
-
-        @Override
-        public long usedBytes() {
-            return used;
-        }
+        long live = 15 * MIB;
+        long old = live;
+        long oldCapacity = live;
+        long young = 10 * MIB;
+        long allocated;
+        int freePercent;
+        Duration pause = Duration.ofMillis(25);
 
         @Override
         public long committedBytes() {
-            return 2 * used;
+            return young + Math.max(old, oldCapacity);
         }
 
         @Override
-        public long collections() {
-            return collections;
+        public long oldBytes() {
+            return old;
         }
 
         @Override
-        public void setSpacious(boolean spacious) {
-            this.spacious = spacious;
+        public long takeAllocatedBytes() {
+            return allocated;
         }
 
         @Override
-        public void shrink() {
-            spacious = false;
-            collect();
+        public boolean canGrowYoung() {
+            return young < MAX_YOUNG;
         }
 
         @Override
-        public void collect() {
-            used = LIVE;
-            collections++;
-            actions.add(spacious ? "grow" : "shrink");
+        public void setFreePercent(int percent) {
+            freePercent = percent;
+        }
+
+        @Override
+        public Duration collect() {
+            old = live;
+            oldCapacity = live * 100 / (100 - freePercent);
+            young = Math.min(MAX_YOUNG, oldCapacity);
+            actions.add("collect");
+            return pause;
         }
     }
 
-    private void run(int ticks, int collectionsPerTick) {
-        for (int i = 0; i < ticks; i++) {
-            collections += collectionsPerTick;
-            requests += requestsPerTick;
+    private HeapSizer sizer(int cores) {
+        return new HeapSizer(heap, cores, () -> largeRequest, () -> actions.add("release"));
+    }
+
+    private void run(int seconds, int allocatedMibPerSecond, int promotedMibPerSecond) {
+        long ticksPerSecond = Duration.ofSeconds(1).dividedBy(HeapSizer.INTERVAL);
+        heap.allocated = allocatedMibPerSecond * MIB / ticksPerSecond;
+        for (int i = 0; i < seconds * ticksPerSecond; i++) {
+            heap.old += promotedMibPerSecond * MIB / ticksPerSecond;
             sizer.tick();
         }
     }
 
     @Test
     void lightLoadAndShortBurstsCauseNoFullGc() {
-        run(1000, 3);
-        run(3, 20);
-        run(1000, 0);
+        run(1000, LIGHT, 0);
+        run(1, HEAVY, 0);
+        run(1000, 0, 0);
         assertThat(actions).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 30", "2, 44", "4, 75", "64, 150"})
+    void growsOnceUnderLoadByTheCores(int cores, long youngMib) {
+        sizer = sizer(cores);
+        run(100, HEAVY, 0);
+        assertThat(actions).containsExactly("collect");
+        assertThat(heap.young / MIB).isEqualTo(youngMib);
+    }
+
     @Test
-    void growsOnceUnderLoadAndShrinksOnceAfterIt() {
-        run(100, 20);
-        assertThat(actions).containsExactly("grow");
-        run(30, 0);
-        assertThat(actions).containsExactly("grow", "shrink", "release");
-        run(1000, 0);
-        assertThat(actions).hasSize(3);
+    void shrinksOnceUnderALightLoad() {
+        run(100, HEAVY, 0);
+        run(10, 5, 0);
+        assertThat(actions).containsExactly("collect");
+        run(1000, 5, 0);
+        assertThat(actions).containsExactly("collect", "collect", "release");
+        assertThat(heap.committedBytes()).isLessThan(35 * MIB);
+    }
+
+    @Test
+    void garbageStaysWithinAMultipleOfTheLiveData() {
+        for (int second = 0; second < 100; second++) {
+            run(1, HEAVY, 10);
+            assertThat(heap.old).isLessThanOrEqualTo(48 * MIB);
+        }
+    }
+
+    @Test
+    void fullCollectionsTakeAtMostATwentiethOfTheTime() {
+        heap.pause = Duration.ofMillis(500);
+        run(100, HEAVY, 300);
+        assertThat(actions).hasSize(10);
+    }
+
+    @Test
+    void largeLiveDataIsNotCollectedAroundEveryBurst() {
+        heap.live = heap.old = 1000 * MIB;
+        heap.pause = Duration.ofSeconds(1);
+        run(1, 0, 0);
+        actions.clear();
+        for (int burst = 0; burst < 8; burst++) {
+            run(10, HEAVY, 10);
+            run(50, 0, 0);
+        }
+        assertThat(actions).isEmpty();
+        run(30, 0, 0);
+        assertThat(actions).containsExactly("collect", "release");
     }
 
     @Test
     void collectsGarbageOnlyAfterLargeRequest() {
-        used = 1L << 30;
         largeRequest = true;
-        run(100, 1);
+        run(100, LIGHT, 10);
         assertThat(actions).isEmpty();
         largeRequest = false;
-        run(1, 1);
-        assertThat(actions).containsExactly("shrink");
-    }
-
-    @Test
-    void requestsWithoutCollectionsAreNotIdleness() {
-        run(100, 20);
-        requestsPerTick = 5;
-        run(1000, 0);
-        assertThat(actions).containsExactly("grow");
-
-        requestsPerTick = 1;
-        run(30, 0);
-        assertThat(actions).containsExactly("grow", "shrink", "release");
+        run(1, LIGHT, 0);
+        assertThat(actions).containsExactly("collect", "release");
     }
 }

@@ -1,5 +1,5 @@
-// Command production is the driver of metastore-bench's production, capacity, cutover and standby commands. It starts
-// clusters with mutual TLS, runs a scenario through etcd's Go client, and prints each figure as a line "name value".
+// Command production is the driver of metastore-bench's production, interfaces, capacity, cutover and standby commands.
+// It starts the servers, runs a scenario through etcd's Go client, and prints each figure as a line "name value".
 // It stops its servers and exits when standard input closes, so that none outlives the caller.
 //
 //	production COMMAND --option=value... -- SERVER [ARGUMENT...]
@@ -22,6 +22,7 @@ import (
 
 var scenarios = map[string]func(*testbed, options) error{
 	"production":     runRound,
+	"interfaces":     measureInterfaces,
 	"capacity":       runCapacity,
 	"cutover":        runCutover,
 	"standby":        measureLag,

@@ -13,7 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// round runs phases on one cluster. docs/internals/benchmark-method.md describes them.
+// round runs phases on one cluster. metastore-bench/README.md describes them.
 type round struct {
 	registry
 	cluster       *cluster

@@ -1,5 +1,6 @@
 package io.metastore.bench;
 
+import io.metastore.bench.production.InterfacesCommand;
 import io.metastore.bench.production.CapacityCommand;
 import io.metastore.bench.production.CutoverCommand;
 import io.metastore.bench.production.PlotCommand;
@@ -20,6 +21,7 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true,
         subcommands = {
             ProductionCommand.class,
+            InterfacesCommand.class,
             PlotCommand.class,
             CapacityCommand.class,
             CutoverCommand.class,

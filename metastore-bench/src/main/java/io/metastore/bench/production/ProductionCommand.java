@@ -3,28 +3,20 @@ package io.metastore.bench.production;
 import static io.metastore.bench.measure.Numbers.requireRange;
 
 import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Samples;
-import io.metastore.bench.runner.Rounds;
-import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code production}: alternates rounds of the {@link GoDriver} between etcd and MetaStore. */
+/** {@code production}: the phases of a cluster with mutual TLS. */
 @Command(
         name = "production",
         description = "Measures a cluster with mutual TLS through etcd's Go client, alternating with etcd."
                 + " Prints raw figures to standard error and Markdown tables to standard output. Needs Go.",
         mixinStandardHelpOptions = true)
-public final class ProductionCommand extends DriverCommand {
+public final class ProductionCommand extends RoundsCommand {
     private static final int MAX_MEMBERS = 9;
     private static final int AGE_SECONDS = 120;
 
@@ -79,11 +71,6 @@ public final class ProductionCommand extends DriverCommand {
     private static final Map<String, List<String>> GROUPS =
             Map.of("elections", ELECTION_PHASES, "heavy", HEAVY_PHASES, "all", ALL_SMALL_PHASES, "large", LARGE_PHASES);
 
-    @Option(
-            names = "--baseline",
-            description = "launcher of another MetaStore build to measure too, with the same arguments")
-    private @Nullable Path baseline;
-
     @Option(names = "--objects", description = "objects to load (${DEFAULT-VALUE})")
     private int objects = 5_000;
 
@@ -109,12 +96,6 @@ public final class ProductionCommand extends DriverCommand {
             description = "leader changes in each of the elections phases (${DEFAULT-VALUE})")
     private int leaderChanges = 3;
 
-    @Option(names = "--no-etcd", description = "do not measure etcd")
-    private boolean noEtcd;
-
-    @Option(names = "--rounds", description = "new clusters per server (${DEFAULT-VALUE})")
-    private int rounds = 3;
-
     @Option(
             names = "--phases",
             split = ",",
@@ -133,16 +114,8 @@ public final class ProductionCommand extends DriverCommand {
     @Option(names = "--short", description = "a functional check with a tenth of the data and durations")
     private boolean shortForm;
 
-    @Option(names = "--json", description = "file for the figures of every round, which the plot command reads")
-    private @Nullable Path json;
-
-    private void checkOptions() {
-        if (json != null && (Files.isDirectory(json) || !Files.isDirectory(json.resolveSibling(".")))) {
-            throw new IllegalArgumentException("--json must name a file in an existing directory, not " + json);
-        }
-        if (rounds < 1) {
-            throw new IllegalArgumentException("--rounds must be at least 1, not " + rounds);
-        }
+    @Override
+    void checkOptions() {
         requireRange("--members", members, 3, MAX_MEMBERS);
         requirePorts(2 * members);
         requireRange("--leader-changes", leaderChanges, 1, 10_000);
@@ -156,45 +129,11 @@ public final class ProductionCommand extends DriverCommand {
         if (phases.isEmpty() || !PHASES.containsAll(phases)) {
             throw new IllegalArgumentException("--phases must be among " + PHASES + ", not " + phases);
         }
-        if (noEtcd && hasEtcdOption()) {
-            throw new IllegalArgumentException("--etcd and --no-etcd cannot be combined");
-        }
     }
 
     @Override
-    int measure(PrintWriter out) throws IOException {
-        checkOptions();
-        List<ServerProgram> programs = new ArrayList<>(noEtcd ? List.of(metastore()) : List.of(etcd(), metastore()));
-        if (baseline != null) {
-            programs.add(ServerProgram.of(
-                    ProductionTable.BASELINE, baseline, List.of(), metastore().extraArguments()));
-        }
-        GoDriver driver = driver();
-        List<String> notes = describe(programs);
-        List<String> failures = new ArrayList<>();
-        Samples samples = Rounds.ofPrograms(programs).measure(rounds, (program, sample) -> {
-            String label = "round " + (sample.round() + 1) + " " + program.name();
-            try {
-                driver.run(roundArguments(program), (figure, value) -> {
-                    log(label + " " + figure + " " + value);
-                    sample.put(figure, value);
-                });
-            } catch (IOException e) {
-                String failure = label + " FAILED: " + e.getMessage();
-                log(failure);
-                failures.add(failure.lines().findFirst().orElseThrow());
-            }
-        });
-        out.print(Markdown.list(notes) + Markdown.list(failures) + new ProductionTable(samples).toMarkdown());
-        if (json != null) {
-            new ProductionRecord(notes, failures, samples).write(json);
-        }
-        return failures.isEmpty() ? 0 : 1;
-    }
-
-    private List<String> describe(List<ServerProgram> programs) throws IOException {
-        List<String> notes = prepare(programs);
-        notes.add("rounds: " + rounds + "; cells are median (minimum..maximum), and ratios compare the medians");
+    List<String> conditions() {
+        List<String> notes = new ArrayList<>();
         notes.add("load: " + objects + " objects of " + size + " bytes; steady: " + rate + " updates per second for "
                 + seconds + " s");
         if (phases.contains("age") || phases.contains("warm")) {
@@ -211,7 +150,8 @@ public final class ProductionCommand extends DriverCommand {
         return Math.max(AGE_SECONDS, seconds);
     }
 
-    private List<String> roundArguments(ServerProgram program) {
+    @Override
+    List<String> roundArguments(ServerProgram program) {
         boolean ages = phases.contains("age") || phases.contains("warm");
         boolean serves = ages || phases.contains("steady");
         boolean readsData = serves

@@ -11,15 +11,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Renders the medians, ranges and ratios of the figures in {@code production.ftl}. */
+/** Renders the medians, ranges and ratios of the figures that a template names. */
 record ProductionTable(Samples samples) {
     static final String ETCD = "etcd";
     static final String METASTORE = "metastore";
     static final String BASELINE = "baseline";
     private static final int HEADER_LINES = 2;
 
-    String toMarkdown() {
-        String tables = Template.render(getClass(), "production.ftl", (name, words) -> switch (name) {
+    String toMarkdown(String template) {
+        String tables = Template.render(getClass(), template, (name, words) -> switch (name) {
             case "header" -> header(words.get(0));
             case "cells" -> cells(words.get(0));
             default -> throw new IllegalArgumentException("unknown value " + name);

@@ -45,6 +45,9 @@ public final class SmokeCommand extends BenchCommand {
     @Mixin
     private final ServerOptions servers = new ServerOptions();
 
+    @Mixin
+    private final InterfaceCheck interfaces = new InterfaceCheck();
+
     @Option(names = "--etcd", description = "etcd executable; without it, throughput is not checked")
     private @Nullable Path etcd;
 
@@ -71,6 +74,7 @@ public final class SmokeCommand extends BenchCommand {
             // The server failed to start or has exited.
             outcome.add("server", String.valueOf(e.getMessage()));
         }
+        interfaces.run(program, servers.workDir, outcome, out);
         if (report != null) {
             outcome.write(report);
         }

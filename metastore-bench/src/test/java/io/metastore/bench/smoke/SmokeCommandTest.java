@@ -76,6 +76,22 @@ class SmokeCommandTest {
     }
 
     @Test
+    void eachGroupOfInterfacesIsATestCase() throws Exception {
+        Path broken = Files.writeString(dir.resolve("broken"), "#!/bin/sh\nexit 2\n");
+        Path driver = Files.writeString(
+                dir.resolve("driver"),
+                "#!/bin/sh\ncase $* in *--groups=probes*) echo 'readyz: HTTP 503'; exit 1 ;; esac\n");
+        Files.setPosixFilePermissions(broken, PosixFilePermissions.fromString("rwx------"));
+        Files.setPosixFilePermissions(driver, PosixFilePermissions.fromString("rwx------"));
+
+        assertThat(smoke(broken, "--interfaces", "--interfaces-arg=--driver=" + driver))
+                .isEqualTo(1);
+
+        assertThat(Files.readString(report()))
+                .contains("name=\"interfaces: gateway\"/>", "name=\"interfaces: probes\"><failure>", "readyz: HTTP 503");
+    }
+
+    @Test
     void refusesAMissingProgram() {
         assertThat(smoke(dir.resolve("none"))).isEqualTo(CommandLine.ExitCode.USAGE);
         assertThat(err.toString()).contains("no executable");

@@ -1,8 +1,8 @@
 package io.metastore.bench;
 
-import io.metastore.bench.production.InterfacesCommand;
 import io.metastore.bench.production.CapacityCommand;
 import io.metastore.bench.production.CutoverCommand;
+import io.metastore.bench.production.InterfacesCommand;
 import io.metastore.bench.production.PlotCommand;
 import io.metastore.bench.production.ProductionCommand;
 import io.metastore.bench.production.StandbyImpactCommand;

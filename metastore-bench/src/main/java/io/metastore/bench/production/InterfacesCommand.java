@@ -13,8 +13,9 @@ import picocli.CommandLine.Option;
 /** {@code interfaces}: the throughput of the calls beside plain puts and gets, and a member's peak memory under them. */
 @Command(
         name = "interfaces",
-        description = "Measures the JSON API, probes, leases, locks, large values and bulk calls on one member without TLS,"
-                + " alternating with etcd. Prints Markdown tables of throughput and peak memory. Needs Go.",
+        description =
+                "Measures the JSON API, probes, leases, locks, large values and bulk calls on one member without TLS,"
+                        + " alternating with etcd. Prints Markdown tables of throughput and peak memory. Needs Go.",
         mixinStandardHelpOptions = true)
 public final class InterfacesCommand extends RoundsCommand {
     /** These groups store a few megabytes at most, so the memory that they need is the server's own. */
@@ -32,7 +33,8 @@ public final class InterfacesCommand extends RoundsCommand {
 
     @Option(
             names = "--max-rss-mib",
-            description = "fail if MetaStore's peak RSS exceeds this in gateway, probes or coordination (default: no limit)")
+            description =
+                    "fail if MetaStore's peak RSS exceeds this in gateway, probes or coordination (default: no limit)")
     private int maxRssMib = Integer.MAX_VALUE;
 
     @Override
@@ -59,9 +61,11 @@ public final class InterfacesCommand extends RoundsCommand {
     List<String> violations(Samples samples) {
         List<String> violations = new ArrayList<>();
         for (String group : SMALL_GROUPS) {
-            double peak = samples.spread(ProductionTable.METASTORE, group + "-peak-rss-mib").median();
+            double peak = samples.spread(ProductionTable.METASTORE, group + "-peak-rss-mib")
+                    .median();
             if (peak > maxRssMib) {
-                violations.add("FAILED: " + group + ": a peak RSS of " + Numbers.text(peak) + " MiB exceeds " + maxRssMib);
+                violations.add(
+                        "FAILED: " + group + ": a peak RSS of " + Numbers.text(peak) + " MiB exceeds " + maxRssMib);
             }
         }
         return violations;

@@ -18,8 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @Tag("long")
 class InterfacesCommandTest {
-    private static final String DRIVER =
-            """
+    private static final String DRIVER = """
             case "$*" in
               */etcd) echo readyz-per-s 100; echo probes-peak-rss-mib 400 ;;
               *) echo readyz-per-s 250; echo probes-peak-rss-mib 300; echo bulk-peak-rss-mib 900 ;;

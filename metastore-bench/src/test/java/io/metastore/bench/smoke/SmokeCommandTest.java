@@ -88,7 +88,8 @@ class SmokeCommandTest {
                 .isEqualTo(1);
 
         assertThat(Files.readString(report()))
-                .contains("name=\"interfaces: gateway\"/>", "name=\"interfaces: probes\"><failure>", "readyz: HTTP 503");
+                .contains(
+                        "name=\"interfaces: gateway\"/>", "name=\"interfaces: probes\"><failure>", "readyz: HTTP 503");
     }
 
     @Test

@@ -112,7 +112,8 @@ public final class HeapSizer {
             collect();
             shrunkBytes = heap.committedBytes();
             releaseNative.run();
-        } else if ((grows || oldBytes > OLD_GROWTH_FACTOR * Math.max(liveBytes, WORTH_RELEASING_BYTES)) && hasWaited(PAUSES_BETWEEN_COLLECTIONS)) {
+        } else if ((grows || oldBytes > OLD_GROWTH_FACTOR * Math.max(liveBytes, WORTH_RELEASING_BYTES))
+                && hasWaited(PAUSES_BETWEEN_COLLECTIONS)) {
             collect();
         }
     }

@@ -44,7 +44,8 @@ class TrainingIT {
         assertThat(training.exitValue())
                 .as(Files.readString(directory.resolve("train.log")))
                 .isZero();
-        assertThat(Files.readString(directory.resolve("train.log"))).doesNotContain("sun.misc.Unsafe");
+        assertThat(Files.readString(directory.resolve("train.log")))
+                .doesNotContain("sun.misc.Unsafe", "private key can be read by others");
 
         assertThat(classesFromArchive(home, "trained"))
                 .hasSizeGreaterThan(500)

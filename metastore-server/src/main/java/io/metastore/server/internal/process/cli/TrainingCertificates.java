@@ -1,5 +1,6 @@
 package io.metastore.server.internal.process.cli;
 
+import io.metastore.storage.internal.OwnerOnly;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -60,7 +61,7 @@ record TrainingCertificates(Path directory) {
                         .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
                         .addExtension(Extension.subjectAlternativeName, false, names)
                         .build(signer));
-        writePem(key(), keys.getPrivate());
+        writePem(Files.createFile(key(), OwnerOnly.file(key())), keys.getPrivate());
     }
 
     private static X509v3CertificateBuilder builder(long serial, X500Name subject, KeyPair keys) {

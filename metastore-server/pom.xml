@@ -553,6 +553,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <argLine>@{argLine} -Xmx${test.itHeap} ${test.jvm}</argLine>
           <systemPropertyVariables>
             <metastore.java.opts>${test.shortLived}</metastore.java.opts>
           </systemPropertyVariables>

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Reading a corrupt file must either return entries or throw a BoltException. */
-@Timeout(60)
 class BoltDamageTest {
     private static final int PAGE = BoltFormat.PAGE_BYTES;
     private static final int OVERFLOW_AT = 12;
@@ -77,6 +76,7 @@ class BoltDamageTest {
     }
 
     @Test
+    @Timeout(60)
     void corruptMetaPageFallsBackToTheOther() throws IOException {
         for (int meta = 0; meta < 2; meta++) {
             byte[] file = GOOD.clone();
@@ -86,6 +86,7 @@ class BoltDamageTest {
     }
 
     @Test
+    @Timeout(60)
     void aFileWithoutAValidMetaIsRefused() {
         assertRefused(
                 change(file -> {
@@ -106,11 +107,13 @@ class BoltDamageTest {
     }
 
     @Test
+    @Timeout(60)
     void truncatedFileIsRejected() {
         assertRefused(Arrays.copyOf(GOOD, GOOD.length - 1), "file size too small");
     }
 
     @Test
+    @Timeout(60)
     void pageCycleIsRejected() {
         int root = rootPage();
         // Point the first bucket at the file's root page.
@@ -124,6 +127,7 @@ class BoltDamageTest {
     }
 
     @Test
+    @Timeout(60)
     void keysOutOfOrderAreRefused() {
         assertRefused(
                 change(file -> {
@@ -135,6 +139,7 @@ class BoltDamageTest {
     }
 
     @Test
+    @Timeout(60)
     void wrongPageTypeIsRejected() {
         assertRefused(change(file -> file.putShort(3 * PAGE + 8, (short) BoltFormat.FREELIST)), "invalid type");
     }

@@ -13,7 +13,6 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class DeadlinesTest {
 
     @Property(tries = 500)
@@ -60,6 +59,7 @@ class DeadlinesTest {
     }
 
     @Test
+    @Timeout(30)
     void cancelledTimersDoNotPileUp() {
         Deadlines<String> deadlines = new Deadlines<>();
 
@@ -74,6 +74,7 @@ class DeadlinesTest {
     }
 
     @Test
+    @Timeout(30)
     void pollBoundsReturnedAndRequeuedTimers() {
         Deadlines<Integer> deadlines = new Deadlines<>();
         List<Timer<Integer>> timers = new ArrayList<>();
@@ -94,6 +95,7 @@ class DeadlinesTest {
     }
 
     @Test
+    @Timeout(30)
     void extendingDeadlineAddsNoHeapNode() {
         Deadlines<String> deadlines = new Deadlines<>();
         Timer<String> timer = new Timer<>("renewed");

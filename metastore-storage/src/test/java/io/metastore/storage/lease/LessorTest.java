@@ -17,8 +17,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
-@Tag("long")
 @net.jqwik.api.Tag("long")
 class LessorTest {
     private static final List<Long> IDS = List.of(1L, 2L, -1L, Long.MAX_VALUE);
@@ -138,6 +136,8 @@ class LessorTest {
 
     /** The fields must match etcd's, because a backup copies the bytes. */
     @Test
+    @Timeout(30)
+    @Tag("long")
     void leaseEncodingMatchesEtcd() {
         assertThat(new Lease(7, 60, 0).encode()).containsExactly(8, 7, 16, 60);
         assertThat(new Lease(7, 60, 5).encode()).containsExactly(8, 7, 16, 60, 24, 5);

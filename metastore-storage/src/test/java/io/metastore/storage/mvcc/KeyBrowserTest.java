@@ -22,13 +22,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("long")
 @net.jqwik.api.Tag("long")
 class KeyBrowserTest {
     private static final Key EMPTY = Key.of("");
     private static final byte[] ALPHABET = {0, '/', '0', (byte) 0xff};
 
     @Test
+    @Tag("long")
     void searchTakesBoundedStepsThroughLiveVisibleKeys() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         store.apply(txn -> {
@@ -99,6 +99,7 @@ class KeyBrowserTest {
     }
 
     @ParameterizedTest
+    @Tag("long")
     @ValueSource(ints = {5_000, 50_000})
     void engineReadsDoNotGrowWithTheSubtrees(int keysPerChild) {
         InterruptedEngine engine = new InterruptedEngine(new MemoryEngine());
@@ -117,6 +118,7 @@ class KeyBrowserTest {
     }
 
     @Test
+    @Tag("long")
     void estimateSamplesTheWholeSubtreeButNoHiddenKey() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         fill(store, "p/a", 4000, 80);
@@ -128,6 +130,7 @@ class KeyBrowserTest {
     }
 
     @Test
+    @Tag("long")
     void onlyADeletedKeyHasADeletionRevision() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         store.put("deleted", "v");

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("long")
 @net.jqwik.api.Tag("long")
 class KeyCountsTest {
 
@@ -111,6 +110,7 @@ class KeyCountsTest {
     }
 
     @Test
+    @Tag("long")
     void countingManyKeysScansFew() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         for (int i = 0; i < 100; i++) {
@@ -146,6 +146,7 @@ class KeyCountsTest {
 
     /** The store counts keys per block of the key space. Each split of a block would scan all its tombstones. */
     @Test
+    @Tag("long")
     void keyChurnDoesNotSplitOrMergeBlocks() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         putWave(store, 0);
@@ -161,6 +162,7 @@ class KeyCountsTest {
     }
 
     @ParameterizedTest
+    @Tag("long")
     @ValueSource(booleans = {false, true})
     void blocksThatWereEmptiedBeforeARestartAreMergedAfterIt(boolean crash) {
         StoreFixture store = new StoreFixture(new MemoryEngine());
@@ -183,6 +185,7 @@ class KeyCountsTest {
     }
 
     @Test
+    @Tag("long")
     void blocksStayForAsLongAsTheirDeletionsAreInHistory() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         putWave(store, 0);
@@ -213,6 +216,7 @@ class KeyCountsTest {
     }
 
     @Test
+    @Tag("long")
     void countsArePersistedPeriodicallyToLimitReplay() {
         KvEngine engine = new MemoryEngine();
         StoreFixture store = new StoreFixture(engine);
@@ -230,6 +234,7 @@ class KeyCountsTest {
     }
 
     @Test
+    @Tag("long")
     void countsArePersistedOnShutdownToAvoidReplay() {
         KvEngine engine = new MemoryEngine();
         StoreFixture store = new StoreFixture(engine);
@@ -247,6 +252,7 @@ class KeyCountsTest {
 
     /** A write may wait for a disk that hangs. */
     @Test
+    @Tag("long")
     void shutdownDoesNotWaitForWriteLockToPersistCounts() throws Exception {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         store.put("a", "");
@@ -262,6 +268,7 @@ class KeyCountsTest {
 
     /** The member keeps running without compaction, and shuts down normally. */
     @Test
+    @Tag("long")
     void aCompactionThatCannotBeWrittenLosesNoCounts() {
         InterruptedEngine engine = new InterruptedEngine(new MemoryEngine());
         StoreFixture store = new StoreFixture(engine);
@@ -278,6 +285,7 @@ class KeyCountsTest {
     }
 
     @Test
+    @Tag("long")
     void aBatchThatCannotBeWrittenLosesNoCounts() {
         InterruptedEngine engine = new InterruptedEngine(new MemoryEngine());
         StoreFixture store = new StoreFixture(engine);
@@ -303,6 +311,7 @@ class KeyCountsTest {
     }
 
     @Test
+    @Tag("long")
     void recentDeltasAreBoundedInBytes() {
         RecentDeltas recent = new RecentDeltas(1 << 10, 1);
         for (int revision = 2; revision <= 101; revision++) {

@@ -31,7 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Applies seeded random commands and compares the store's responses with a naive model's at every readable revision.
  */
-@Tag("long")
 @net.jqwik.api.Tag("long")
 class ModelTest {
     private static final List<ByteString> KEYS = keys();
@@ -62,6 +61,7 @@ class ModelTest {
 
     /** Enough keys to split and merge index pages and count blocks, with budgets that force eviction. */
     @ParameterizedTest
+    @Tag("long")
     @ValueSource(ints = {128 << 10, 256 << 10, 512 << 10, 1 << 20, 2 << 20, 64 << 20})
     void agreesWithTheModelOnManyKeys(int cacheBytes, @TempDir Path directory) {
         MvccConfig config = StoreFixture.CONFIG.withCache(cacheBytes, 0).withMaxWholeBytes(1000);

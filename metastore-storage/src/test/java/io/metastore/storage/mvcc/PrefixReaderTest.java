@@ -17,7 +17,6 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("long")
 @net.jqwik.api.Tag("long")
 class PrefixReaderTest {
     private StoreFixture store = new StoreFixture(new MemoryEngine());
@@ -74,6 +73,7 @@ class PrefixReaderTest {
     }
 
     @Test
+    @Tag("long")
     void measuresLargePrefixesByReadingFewKeys() {
         for (int tenant = 0; tenant < 20; tenant++) {
             int number = tenant;
@@ -100,6 +100,7 @@ class PrefixReaderTest {
     }
 
     @Test
+    @Tag("long")
     void deletedKeysAddNoPrefixAndUseNoScanBudget() {
         store.apply(txn -> {
             put(txn, "/gone/", 5000, 1);
@@ -114,6 +115,7 @@ class PrefixReaderTest {
     }
 
     @Test
+    @Tag("long")
     void keepsLargestPrefixesWithTheirAncestors() {
         store.apply(txn -> {
             put(txn, "/a/x/", 3, 10);
@@ -128,6 +130,7 @@ class PrefixReaderTest {
     }
 
     @Test
+    @Tag("long")
     void supportsMultiByteSeparatorAndKeysWithoutIt() {
         store.apply(txn -> {
             put(txn, "a::b::", 2, 1);
@@ -140,6 +143,7 @@ class PrefixReaderTest {
     }
 
     @Test
+    @Tag("long")
     void usesStoredCountsAfterTimeLimit() {
         store.apply(txn -> {
             for (int i = 0; i < 2000; i++) {

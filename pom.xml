@@ -488,7 +488,8 @@
             <!-- Many classes wait for elections. They inspect threads and logs, so concurrent ones need separate JVMs. -->
             <forkCount>${test.forks}</forkCount>
             <!-- Lincheck looks into comparators. Jazzer's hooks would stay in the classes of all tests that follow. -->
-            <argLine>@{argLine} -Xmx1g ${test.jvm} --add-opens=java.base/java.util=ALL-UNNAMED -Djazzer.hooks=${fuzz.hooks}</argLine>
+            <!-- The agents of both extend the boot class path, about which a JVM with class sharing warns. -->
+            <argLine>@{argLine} -Xmx1g -Xshare:off ${test.jvm} --add-opens=java.base/java.util=ALL-UNNAMED -Djazzer.hooks=${fuzz.hooks}</argLine>
             <forkedProcessTimeoutInSeconds>${test.seconds}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
               <seed>${seed}</seed>

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(120)
 @Tag("long")
 @Tag("member")
+@SuppressWarnings("try") // the tests stop members before their blocks end
 class SkippedRevisionsTest {
     @TempDir
     Path directory;

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Runs {@link Scheduler} on one embedded member, on three, and as their remote client. Here all share one JVM. */
+/** Runs {@link Scheduler} on one embedded member, on three, as their remote client, and on a backup. Here all share one JVM. */
 public final class Deployments {
     private static final int JOBS = 6;
     private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
@@ -33,12 +33,11 @@ public final class Deployments {
             IntStream.range(0, JOBS).forEach(job -> only.submit(String.valueOf(job)));
             shares.add(awaitEvenShares(only));
         }
-        try (MetaStore a = MetaStore.inMemory(data.resolve("a"))
-                        .listen(ANY_PORT)
-                        .cluster("a", Map.of("a", freeUrl()))
-                        .start();
-                MetaStore b = join("b", data.resolve("b"), freeUrl(), ANY_PORT, a.clientEndpoints());
-                MetaStore c = join("c", data.resolve("c"), freeUrl(), ANY_PORT, a.clientEndpoints())) {
+        Map<String, URI> peers = Map.of("a", freeUrl(), "b", freeUrl(), "c", freeUrl());
+        Path backup = data.resolve("backup.db");
+        try (MetaStore a = start("a", data.resolve("a"), peers, ANY_PORT);
+                MetaStore b = start("b", data.resolve("b"), peers, ANY_PORT);
+                MetaStore c = start("c", data.resolve("c"), peers, ANY_PORT)) {
             try (Scheduler first = new Scheduler("a", a.client());
                     Scheduler second = new Scheduler("b", b.client());
                     Scheduler third = new Scheduler("c", c.client())) {
@@ -51,18 +50,28 @@ public final class Deployments {
                     Scheduler first = new Scheduler("x", client);
                     Scheduler second = new Scheduler("y", client)) {
                 shares.add(awaitEvenShares(first, second));
+                client.admin().snapshot(backup);
             }
+        }
+        try (MetaStore restored = restore("a", data.resolve("restored"), Map.of("a", peers.get("a")), backup);
+                Scheduler only = new Scheduler("only", restored.client())) {
+            shares.add(awaitEvenShares(only));
         }
         return shares;
     }
 
-    private static MetaStore join(String name, Path dataDir, URI peerUrl, URI clientUrl, List<URI> endpoints) {
-        try (RemoteClient cluster = MetaStore.connect(endpoints)) {
-            return MetaStore.inMemory(dataDir)
-                    .listen(clientUrl)
-                    .join(name, peerUrl, cluster)
-                    .start();
-        }
+    private static MetaStore start(String name, Path dataDir, Map<String, URI> peers, URI clientUrl) {
+        return MetaStore.inMemory(dataDir)
+                .cluster(name, peers)
+                .listen(clientUrl)
+                .start();
+    }
+
+    private static MetaStore restore(String name, Path dataDir, Map<String, URI> peers, Path backup) {
+        return MetaStore.inMemory(dataDir)
+                .cluster(name, peers)
+                .restoreFrom(backup)
+                .start();
     }
 
     private static List<String> awaitEvenShares(Scheduler... instances) throws InterruptedException {

@@ -13,6 +13,7 @@ class DeploymentsTest {
     @Timeout(120)
     void jobsSurviveEachDeploymentChangeAndAreRebalanced(@TempDir Path data) throws Exception {
         assertEquals(
-                List.of(6, 2, 3), Deployments.run(data).stream().map(List::size).toList());
+                List.of(6, 2, 3, 6),
+                Deployments.run(data).stream().map(List::size).toList());
     }
 }

@@ -61,7 +61,13 @@ class JavaSnippetsTest {
         String examples = Repository.read(
                         Repository.files("metastore-server/metastore-embedded/examples", ".java").stream())
                 .replaceAll("\\s", "");
-        assertThat(Stream.of("README.md", "docs/embedding.md", "docs/client.md", "docs/test-clusters.md")
+        assertThat(Stream.of(
+                                "README.md",
+                                "docs/embedding.md",
+                                "docs/embedded-cluster.md",
+                                "docs/transactions.md",
+                                "docs/client.md",
+                                "docs/test-clusters.md")
                         .flatMap(
                                 page -> Page.read(Repository.ROOT.resolve(page)).blocks("java"))
                         .filter(block -> !block.contains("MetaStoreServer"))

@@ -1,0 +1,87 @@
+package example;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.Lock;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.Txn;
+import io.metastore.embedded.recipes.Claim;
+import io.metastore.embedded.recipes.Counter;
+import io.metastore.embedded.recipes.PrefixCache;
+import io.metastore.embedded.recipes.WorkQueue;
+import io.metastore.embedded.testing.MetaStoreTest;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** The code of docs/transactions.md. */
+@MetaStoreTest
+class TransactionsTest {
+    @Test
+    void transfer(MetaStoreClient client) {
+        client.put("accounts/a", "15");
+
+        boolean paid = client.transact(tx -> {
+            long balance = tx.getLong("accounts/a");
+            if (balance < 10) {
+                return false;
+            }
+            tx.put("accounts/a", balance - 10);
+            tx.put("accounts/b", tx.getLong("accounts/b") + 10);
+            return true;
+        });
+
+        assertTrue(paid);
+        assertEquals("10", client.get("accounts/b").orElseThrow().value());
+    }
+
+    @Test
+    void condition(MetaStoreClient client) {
+        Txn start = Txn.when(Condition.absent("running/").forPrefix()).then(Op.put("running/a", "me"));
+        boolean started = client.commit(start).succeeded();
+
+        assertTrue(started);
+    }
+
+    @Test
+    void counter(MetaStoreClient client) {
+        Counter orders = Counter.on(client, "orders");
+        long number = orders.increment();
+
+        assertEquals(1, number);
+    }
+
+    @Test
+    void queue(MetaStoreClient client) throws InterruptedException {
+        try (WorkQueue mail = WorkQueue.on(client, "mail/")) {
+            mail.add("welcome");
+            try (Claim job = mail.take()) {
+                job.complete(Op.put("sent/" + job.id(), job.value()));
+            }
+        }
+
+        assertEquals("welcome", client.scan("sent/").iterator().next().value());
+    }
+
+    @Test
+    void semaphore(MetaStoreClient client) throws InterruptedException {
+        try (Lock permit = client.acquirePermit("exports", 3)) {
+            client.put("exporting/a", "me", permit.lease());
+        }
+
+        assertTrue(client.get("exporting/a").isEmpty());
+    }
+
+    @Test
+    void cache(MetaStoreClient client) throws InterruptedException {
+        try (PrefixCache cache = PrefixCache.start(client, "config/")) {
+            long revision = client.put("config/limit", "5");
+            boolean visible = cache.awaitRevision(revision, Duration.ofSeconds(30));
+
+            assertTrue(visible);
+            assertEquals("5", cache.get("config/limit").orElseThrow().value());
+        }
+    }
+}

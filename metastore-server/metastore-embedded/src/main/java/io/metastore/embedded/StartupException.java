@@ -10,8 +10,8 @@ public final class StartupException extends RuntimeException {
         REMOVED,
         /** The cluster knows this member, but its data is gone. */
         DATA_LOST,
-        /** The member's data and that of its peers belong to different histories, as after a restore of only some. */
-        HISTORY_MISMATCH,
+        /** The member's data and that of its peers belong to different timelines, as after a restore of only some. */
+        TIMELINE_MISMATCH,
         /** Another member has locked the data directory. */
         DIRECTORY_IN_USE,
         /** A port is in use, or its address is not one of this machine's. */

@@ -12,7 +12,7 @@ public final class StartException extends Exception {
     public enum Kind {
         REMOVED,
         DATA_LOST,
-        HISTORY_MISMATCH,
+        TIMELINE_MISMATCH,
         DIRECTORY_IN_USE,
         ADDRESS_UNAVAILABLE,
         MISSING_DEPENDENCY,

@@ -89,7 +89,7 @@ sealed interface BootstrapStep {
         /** @param has what this member has, and its peers or another cluster lack */
         static Exit mismatch(StopMark mark, String has) {
             return new Exit(
-                    Kind.HISTORY_MISMATCH,
+                    Kind.TIMELINE_MISMATCH,
                     mark,
                     "history mismatch: this member has " + has + ". Its keys and log are unchanged, and may be the only"
                             + " copy of some writes. Stop the members and compare them with metastore inspect. To keep this"

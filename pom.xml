@@ -21,6 +21,7 @@
     <module>metastore-storage</module>
     <module>metastore-server</module>
     <module>metastore-server/metastore-embedded</module>
+    <module>metastore-server/metastore-spring-boot-starter</module>
     <module>metastore-bench</module>
   </modules>
 

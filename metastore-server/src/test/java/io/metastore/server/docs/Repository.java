@@ -18,6 +18,7 @@ final class Repository {
             "metastore-server",
             "metastore-server/metastore-embedded",
             "metastore-server/metastore-integration",
+            "metastore-server/metastore-spring-boot-starter",
             "metastore-bench");
 
     private Repository() {}

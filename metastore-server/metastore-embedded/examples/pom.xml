@@ -7,6 +7,7 @@
   <packaging>pom</packaging>
   <description>Applications that use the installed MetaStore artifacts, outside the main build</description>
   <modules>
+    <module>scheduler</module>
     <module>quick-start</module>
     <module>spring-boot</module>
     <module>spring-boot-client</module>
@@ -18,6 +19,7 @@
     <module>hosts/jraft</module>
     <module>hosts/module-path</module>
     <module>hosts/tomcat</module>
+    <module>hosts/spring-boot-4</module>
   </modules>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

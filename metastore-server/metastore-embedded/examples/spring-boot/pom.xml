@@ -10,7 +10,7 @@
   <groupId>io.metastore.examples</groupId>
   <artifactId>spring-boot</artifactId>
   <version>1</version>
-  <description>A settings service with an embedded member, beside the Netty 4.1 of WebFlux</description>
+  <description>A settings service on the starter, with an embedded member beside the Netty 4.1 of WebFlux</description>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <metastore.version>0.1.0-SNAPSHOT</metastore.version>
@@ -27,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>io.metastore</groupId>
-      <artifactId>metastore-embedded</artifactId>
+      <artifactId>metastore-spring-boot-starter</artifactId>
       <version>${metastore.version}</version>
     </dependency>
     <dependency>

@@ -1,8 +1,8 @@
 package example;
 
-import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.MetaStoreClient;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -15,17 +15,17 @@ import org.springframework.web.bind.annotation.RestController;
 class SettingsController {
     private final AsyncMetaStoreClient client;
 
-    SettingsController(MetaStore store) {
-        client = store.client().async();
+    SettingsController(MetaStoreClient client) {
+        this.client = client.async();
     }
 
     @PutMapping("/settings/{name}")
     CompletableFuture<Long> put(@PathVariable String name, @RequestBody String value) {
-        return client.put("settings/" + name, value);
+        return client.put("config/" + name, value);
     }
 
     @GetMapping("/settings/{name}")
     CompletableFuture<ResponseEntity<String>> get(@PathVariable String name) {
-        return client.get("settings/" + name).thenApply(found -> ResponseEntity.of(found.map(KeyValue::value)));
+        return client.get("config/" + name).thenApply(found -> ResponseEntity.of(found.map(KeyValue::value)));
     }
 }

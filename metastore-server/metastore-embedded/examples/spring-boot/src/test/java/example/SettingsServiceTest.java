@@ -1,78 +1,117 @@
 package example;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.testing.MetaStoreTest;
+import io.metastore.embedded.testing.TestCluster;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.test.web.reactive.server.WebTestClient;
+import org.springframework.util.StringUtils;
 
 class SettingsServiceTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
     @TempDir
     Path dataDir;
 
     @Test
-    void settingSurvivesRestart() {
-        try (var service = start()) {
-            http(service).get().uri("/settings/color").exchange().expectStatus().isNotFound();
-            http(service)
-                    .put()
-                    .uri("/settings/color")
-                    .bodyValue("green")
-                    .exchange()
-                    .expectStatus()
-                    .isOk();
+    void settingAppliesAtOnceAndSurvivesRestart() {
+        try (var service = start("--metastore.data-dir=" + dataDir)) {
+            changeGreeting(http(service));
         }
-        try (var service = start()) {
-            http(service)
-                    .get()
-                    .uri("/settings/color")
-                    .exchange()
-                    .expectBody(String.class)
-                    .isEqualTo("green");
+        try (var service = start("--metastore.data-dir=" + dataDir)) {
+            assertThat(get(http(service), "/settings/greeting.name", 200)).isEqualTo("Ada");
+            assertThat(get(http(service), "/greeting", 200)).isEqualTo("Hello, Ada");
         }
     }
 
     @Test
     void actuatorReportsTheMember() {
-        try (var service = start()) {
-            http(service)
-                    .get()
-                    .uri("/actuator/metrics/etcd_server_has_leader")
-                    .exchange()
-                    .expectBody()
-                    .jsonPath("$.measurements[0].value")
-                    .isEqualTo(1.0);
-            http(service)
-                    .get()
-                    .uri("/actuator/health")
-                    .exchange()
-                    .expectStatus()
-                    .isOk();
+        try (var service = start("--metastore.data-dir=" + dataDir)) {
+            WebTestClient http = http(service);
+            assertThat(get(http, "/actuator/metrics/etcd_server_has_leader", 200))
+                    .contains("\"value\":1.0");
+            String[] probes = {"/actuator/health", "/actuator/health/liveness", "/actuator/health/readiness"};
+            assertThat(probes).allSatisfy(probe -> get(http, probe, 200));
 
             service.getBean(MetaStore.class).close();
 
-            http(service)
-                    .get()
-                    .uri("/actuator/health")
-                    .exchange()
-                    .expectStatus()
-                    .isEqualTo(503);
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(probes).allSatisfy(probe -> get(http, probe, 503)));
         }
     }
 
     @Test
-    @MetaStoreTest
-    void memberListensBesideTheNettyOfSpringBoot(URI endpoint) {
-        http(endpoint.toString()).get().uri("/health").exchange().expectStatus().isOk();
+    @ExtendWith(OutputCaptureExtension.class)
+    void actuatorAndLogsShowNoSecret(CapturedOutput log) {
+        try (TestCluster cluster = TestCluster.builder().auth(true).start()) {
+            cluster.addUser("service", "s3cret-password", "config/");
+            cluster.client().put("config/database.url", "s3cret-value");
+            try (var service = start(
+                    "--metastore.data-dir=",
+                    "--metastore.endpoints=" + cluster.connectString(),
+                    "--metastore.username=service",
+                    "--metastore.password=s3cret-password",
+                    "--logging.level.io.metastore=debug",
+                    "--management.endpoints.web.exposure.include=*",
+                    "--management.endpoint.health.show-details=always")) {
+                WebTestClient http = http(service);
+                changeGreeting(http);
+                assertThat(service.getEnvironment().getProperty("database.url")).isEqualTo("s3cret-value");
+                assertThat(get(http, "/actuator/env", 200)).contains("database.url", "metastore.password");
+                assertThat(List.of("env", "configprops", "health", "beans")).allSatisfy(endpoint -> {
+                    assertThat(get(http, "/actuator/" + endpoint, 200)).doesNotContain("s3cret");
+                });
+            }
+        }
+        assertThat(log.getAll()).contains("Started").doesNotContain("s3cret");
     }
 
-    private ConfigurableApplicationContext start() {
-        return SpringApplication.run(SettingsService.class, "--server.port=0", "--settings.data-dir=" + dataDir);
+    @Test
+    @MetaStoreTest
+    void sameServiceUsesARemoteCluster(URI endpoint) {
+        get(http(endpoint.toString()), "/health", 200); // the member listens beside the Netty of Spring Boot
+        try (var service = start("--metastore.data-dir=", "--metastore.endpoints=" + endpoint)) {
+            changeGreeting(http(service));
+        }
+    }
+
+    private static void changeGreeting(WebTestClient http) {
+        get(http, "/settings/greeting.name", 404);
+        assertThat(get(http, "/greeting", 200)).isEqualTo("Hello, world");
+        http.put()
+                .uri("/settings/greeting.name")
+                .bodyValue("Ada")
+                .exchange()
+                .expectStatus()
+                .isOk();
+        await().atMost(TIMEOUT).until(() -> get(http, "/greeting", 200).equals("Hello, Ada"));
+    }
+
+    private static String get(WebTestClient http, String path, int status) {
+        return http.get()
+                .uri(path)
+                .exchange()
+                .expectStatus()
+                .isEqualTo(status)
+                .expectBody(String.class)
+                .returnResult()
+                .getResponseBody();
+    }
+
+    private static ConfigurableApplicationContext start(String... arguments) {
+        return SpringApplication.run(SettingsService.class, StringUtils.addStringToArray(arguments, "--server.port=0"));
     }
 
     private static WebTestClient http(ConfigurableApplicationContext service) {
@@ -82,7 +121,8 @@ class SettingsServiceTest {
     private static WebTestClient http(String url) {
         return WebTestClient.bindToServer()
                 .baseUrl(url)
-                .responseTimeout(Duration.ofMinutes(1))
+                .responseTimeout(TIMEOUT)
+                .codecs(codecs -> codecs.defaultCodecs().maxInMemorySize(-1))
                 .build();
     }
 }

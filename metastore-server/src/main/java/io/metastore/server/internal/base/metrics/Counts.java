@@ -29,6 +29,9 @@ final class Counts {
     private static final VarHandle SUM = MethodHandles.arrayElementVarHandle(long[].class);
 
     private final AtomicReferenceArray<long @Nullable []> rows = new AtomicReferenceArray<>(PLACES);
+    /** The rows that exist, so that a sum need not visit every slot. */
+    private volatile long[][] owned = {};
+
     private final LongAdder[] shared;
 
     /** Creates counters with indexes from 0 to {@code size - 1}. */
@@ -52,7 +55,15 @@ final class Counts {
         if (rows.get(slotOf(thread)) == null) {
             long[] row = new long[FIRST + shared.length + PADDING];
             row[OWNER] = thread;
-            rows.compareAndSet(slotOf(thread), null, row);
+            own(slotOf(thread), row);
+        }
+    }
+
+    private synchronized void own(int slot, long[] row) {
+        if (rows.compareAndSet(slot, null, row)) {
+            long[][] more = Arrays.copyOf(owned, owned.length + 1);
+            more[more.length - 1] = row;
+            owned = more;
         }
     }
 
@@ -63,11 +74,8 @@ final class Counts {
     /** Like {@link LongAdder#sum}, may miss concurrent updates. */
     long sum(int index) {
         long sum = shared[index].sum();
-        for (int slot = 0; slot < PLACES; slot++) {
-            long[] row = rows.get(slot);
-            if (row != null) {
-                sum += (long) SUM.getOpaque(row, FIRST + index);
-            }
+        for (long[] row : owned) {
+            sum += (long) SUM.getOpaque(row, FIRST + index);
         }
         return sum;
     }

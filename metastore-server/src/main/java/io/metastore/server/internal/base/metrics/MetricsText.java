@@ -92,15 +92,18 @@ final class MetricsText {
     private void append(Labels labels) {
         String separator = "";
         for (Label label : labels) {
-            out.append(separator)
-                    .append(label.getName())
-                    .append("=\"")
-                    .append(label.getValue()
-                            .replace("\\", "\\\\")
-                            .replace("\"", "\\\"")
-                            .replace("\n", "\\n"))
-                    .append('"');
+            out.append(separator).append(label.getName()).append("=\"");
+            appendEscaped(label.getValue());
+            out.append('"');
             separator = ",";
         }
+    }
+
+    private void appendEscaped(String value) {
+        boolean isPlain = value.indexOf('\\') < 0 && value.indexOf('"') < 0 && value.indexOf('\n') < 0;
+        out.append(
+                isPlain
+                        ? value
+                        : value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n"));
     }
 }

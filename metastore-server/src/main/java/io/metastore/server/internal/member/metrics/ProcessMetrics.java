@@ -7,6 +7,10 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Process and JVM metrics. The {@code process_} series use the Prometheus Go client's names and kernel values. */
 final class ProcessMetrics {
@@ -37,9 +41,9 @@ final class ProcessMetrics {
         }
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             if (canCountDescriptors(system)) {
-                metrics.gauge(
-                        "process_open_fds", "Number of open file descriptors.", system::getOpenFileDescriptorCount);
-                metrics.gauge("os_fd_used", "The number of used file descriptors.", system::getOpenFileDescriptorCount);
+                Supplier<Long> open = oncePerScrape(system::getOpenFileDescriptorCount);
+                metrics.gauge("process_open_fds", "Number of open file descriptors.", open::get);
+                metrics.gauge("os_fd_used", "The number of used file descriptors.", open::get);
             }
             metrics.gauge(
                     "process_max_fds", "Maximum number of open file descriptors.", system::getMaxFileDescriptorCount);
@@ -60,9 +64,21 @@ final class ProcessMetrics {
         }
     }
 
+    /** Lets several series share one reading from the kernel. */
+    private <T> Supplier<T> oncePerScrape(Supplier<T> source) {
+        AtomicReference<@Nullable T> latest = new AtomicReference<>();
+        metrics.beforeScrape(() -> latest.set(source.get()));
+        return () -> Objects.requireNonNullElseGet(latest.get(), source);
+    }
+
     private void kernel() {
-        metrics.gauge("process_resident_memory_bytes", "Resident memory size in bytes.", () -> status("VmRSS:"));
-        metrics.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", () -> status("VmSize:"));
+        Supplier<List<String>> status = oncePerScrape(() -> lines(STATUS));
+        metrics.gauge(
+                "process_resident_memory_bytes",
+                "Resident memory size in bytes.",
+                () -> status(status.get(), "VmRSS:"));
+        metrics.gauge(
+                "process_virtual_memory_bytes", "Virtual memory size in bytes.", () -> status(status.get(), "VmSize:"));
         if (Files.isReadable(LIMITS)) {
             metrics.gauge(
                     "process_virtual_memory_max_bytes",
@@ -70,14 +86,15 @@ final class ProcessMetrics {
                     ProcessMetrics::maxVirtualMemory);
         }
         if (Files.isReadable(NETWORK)) {
+            Supplier<List<String>> network = oncePerScrape(() -> lines(NETWORK));
             metrics.counter(
                     "process_network_receive_bytes_total",
                     "Number of bytes received by the process over the network.",
-                    () -> network("InOctets"));
+                    () -> network(network.get(), "InOctets"));
             metrics.counter(
                     "process_network_transmit_bytes_total",
                     "Number of bytes sent by the process over the network.",
-                    () -> network("OutOctets"));
+                    () -> network(network.get(), "OutOctets"));
         }
     }
 
@@ -103,8 +120,8 @@ final class ProcessMetrics {
         });
     }
 
-    private static double status(String field) {
-        for (String line : lines(STATUS)) {
+    private static double status(List<String> lines, String field) {
+        for (String line : lines) {
             if (line.startsWith(field)) {
                 return Double.parseDouble(line.replaceAll("[^0-9]", "")) * KIB;
             }
@@ -124,10 +141,9 @@ final class ProcessMetrics {
     }
 
     /** Covers the whole network namespace, including loopback, like the Go client. */
-    private static double network(String field) {
-        List<String> table = lines(NETWORK).stream()
-                .filter(line -> line.startsWith("IpExt:"))
-                .toList();
+    private static double network(List<String> lines, String field) {
+        List<String> table =
+                lines.stream().filter(line -> line.startsWith("IpExt:")).toList();
         if (table.size() == 2) {
             String[] names = table.get(0).split(" ", -1);
             String[] values = table.get(1).split(" ", -1);

@@ -127,12 +127,10 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         text.whenComplete((body, failure) -> {
-            FullHttpResponse response = failure == null
+            FullHttpResponse plain = failure == null
                     ? text(HttpResponseStatus.OK, Metrics.CONTENT_TYPE, body)
                     : error(HttpResponseStatus.INTERNAL_SERVER_ERROR, failure + "\n");
-            if (gzip && failure == null) {
-                compress(response);
-            }
+            FullHttpResponse response = gzip && failure == null ? compressed(plain) : plain;
             context.executor().execute(() -> send(context, keepAlive, response));
         });
     }
@@ -173,16 +171,18 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
                 .anyMatch(coding -> coding.strip().equals("gzip"));
     }
 
-    private static void compress(FullHttpResponse response) {
-        ByteBuf body = response.content();
+    private static FullHttpResponse compressed(FullHttpResponse plain) {
+        ByteBuf body = plain.content();
         ByteArrayOutputStream compressed = new ByteArrayOutputStream();
         try (GZIPOutputStream gzip = new GZIPOutputStream(compressed)) {
             body.readBytes(gzip, body.readableBytes());
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
         }
-        body.clear().writeBytes(compressed.toByteArray());
+        FullHttpResponse response = plain.replace(Unpooled.wrappedBuffer(compressed.toByteArray()));
+        plain.release();
         response.headers().set(HttpHeaderNames.CONTENT_ENCODING, "gzip");
+        return response;
     }
 
     /** Drops query parameters with malformed escapes (Go: net/url parseQuery). */
@@ -226,7 +226,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     static FullHttpResponse text(HttpResponseStatus status, @Nullable String contentType, String body) {
         FullHttpResponse response =
-                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.copiedBuffer(body, UTF_8));
+                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.wrappedBuffer(body.getBytes(UTF_8)));
         if (contentType != null) {
             response.headers().set(HttpHeaderNames.CONTENT_TYPE, contentType);
         }

@@ -1,6 +1,5 @@
 package io.metastore.server.internal.services.http;
 
-import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.rpc.AlarmMember;
@@ -15,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -43,6 +41,9 @@ public final class Health {
             return checkName;
         }
     }
+
+    private static final RangeQuery NOTHING =
+            RangeQuery.of(new KeyRange(KeyRange.ALL.start(), KeyRange.ALL.start()), 0);
 
     final LongAdder passed = new LongAdder();
     final LongAdder failed = new LongAdder();
@@ -144,19 +145,22 @@ public final class Health {
         return FenceStatus.of(state).advice();
     }
 
-    /** Reads off the event loop, because reads block while this member installs the leader's snapshot. */
+    /** Leaves the event loop only if the read would block, as it does while this member installs the leader's snapshot. */
     private void read(CompletableFuture<String> result) {
         try {
-            readers.execute(() -> readNothing(result));
-        } catch (RejectedExecutionException tooMany) {
-            result.complete(textOf(tooMany));
+            if (state.store().rangeIfHot(NOTHING) != null) {
+                result.complete("");
+            } else {
+                readers.execute(() -> readNothing(result));
+            }
+        } catch (RuntimeException failure) {
+            result.complete(textOf(failure));
         }
     }
 
     private void readNothing(CompletableFuture<String> result) {
         try {
-            KeyRange nothing = KeyRange.fromRequest(ByteString.EMPTY, ByteString.EMPTY);
-            state.store().range(RangeQuery.of(nothing, 0));
+            state.store().range(NOTHING);
             result.complete("");
         } catch (RuntimeException failure) {
             result.complete(textOf(failure));

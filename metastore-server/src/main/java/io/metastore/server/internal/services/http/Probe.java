@@ -65,7 +65,7 @@ record Probe(String type, List<Check> checks, boolean whole) {
                         health.checks().add(type, name, failure.isEmpty());
                         lines.append(
                                 failure.isEmpty()
-                                        ? "[+]%s ok\n".formatted(name)
+                                        ? "[+]" + name + " ok\n"
                                         : "[-]%s failed: %s\n".formatted(name, failure));
                     }
                     // etcd has no such check, so it is listed only if it fails.

@@ -10,18 +10,18 @@ import io.metastore.storage.mvcc.RangeSize;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The index of keys attached to leases, stored in the engine by lease ID and key. It is read by
  * cursor, and only the open batch's changes are in memory. Confined to the apply thread, except for
- * the static methods.
+ * the static methods and {@link #storedEnds}.
  */
 final class LeaseKeys {
     private static final byte[] EMPTY = {};
@@ -31,6 +31,8 @@ final class LeaseKeys {
     private final KvEngine engine;
     // The open batch's changes: for each lease and key, whether the key ends up attached.
     private final Map<Long, Map<Key, Boolean>> changes = new HashMap<>();
+
+    private final KeyBounds bounds = new KeyBounds();
 
     LeaseKeys(KvEngine engine) {
         this.engine = engine;
@@ -51,24 +53,30 @@ final class LeaseKeys {
         return new AttachedKeys(after -> page(engine, leaseId, after), changes.getOrDefault(leaseId, Map.of()));
     }
 
-    /** The first and the last of {@link #attached}, which may be one key; empty if there is none. Reads no others. */
-    List<Key> ends(long leaseId) {
-        return ends(engine, leaseId, changes.getOrDefault(leaseId, Map.of()));
+    /** See {@link Lessor#endsNow}. */
+    List<Key> ends(long leaseId, Predicate<List<Key>> closeEnough) {
+        Map<Key, Boolean> changed = changes.getOrDefault(leaseId, Map.of());
+        List<Key> stored = storedEnds(leaseId, known -> closeEnough.test(KeyBounds.enclosing(known, changed)));
+        List<Key> outer = KeyBounds.enclosing(stored, changed);
+        return changed.isEmpty() || closeEnough.test(outer) ? outer : readEnds(leaseId, changed);
     }
 
-    static List<Key> ends(KvEngine engine, long leaseId, Map<Key, Boolean> changed) {
+    /** Like {@link #ends}, without the open batch. Any thread. */
+    List<Key> storedEnds(long leaseId, Predicate<List<Key>> closeEnough) {
+        List<Key> known = bounds.get(leaseId);
+        return known != null && closeEnough.test(known)
+                ? known
+                : bounds.load(leaseId, () -> readEnds(leaseId, Map.of()));
+    }
+
+    private List<Key> readEnds(long leaseId, Map<Key, Boolean> changed) {
         List<Key> candidates = new ArrayList<>();
-        changed.forEach((key, isAttached) -> {
-            if (isAttached) {
-                candidates.add(key);
-            }
-        });
         try (Cursor up = engine.cursor(Bucket.LEASE_KEY, idBytes(leaseId), endOf(leaseId));
                 Cursor down = engine.reverseCursor(Bucket.LEASE_KEY, idBytes(leaseId), endOf(leaseId))) {
             addFirstKept(up, changed, candidates);
             addFirstKept(down, changed, candidates);
         }
-        return candidates.isEmpty() ? candidates : List.of(Collections.min(candidates), Collections.max(candidates));
+        return KeyBounds.enclosing(candidates, changed);
     }
 
     /** The first key that the open batch does not detach. */
@@ -143,7 +151,18 @@ final class LeaseKeys {
 
     /** Called once the batch is written or discarded. */
     void forgetChanges() {
+        changes.forEach(bounds::widen);
         changes.clear();
+    }
+
+    /** Called once the engine's content is replaced. */
+    void forgetAll() {
+        changes.clear();
+        bounds.clear();
+    }
+
+    void revoked(long leaseId) {
+        bounds.remove(leaseId);
     }
 
     static byte[] idBytes(long leaseId) {

@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,9 +79,11 @@ public final class Lessor {
         return () -> new AttachedKeys(after -> read(rows -> LeaseKeys.page(rows, id, after)), Map.of());
     }
 
-    /** The first and last of {@link #scanKeys}; empty if there are none, or finding them would take a scan. */
-    public List<Key> endsOf(long id) {
-        return read(rows -> rows instanceof KvEngine live ? LeaseKeys.ends(live, id, Map.of()) : List.of());
+    /** Like {@link #endsNow} for {@link #scanKeys}; null if finding them would take a scan. */
+    public @Nullable List<Key> endsOf(long id, Predicate<List<Key>> closeEnough) {
+        Optional<List<Key>> ends = read(
+                rows -> rows instanceof KvEngine ? Optional.of(keys.storedEnds(id, closeEnough)) : Optional.empty());
+        return ends.orElse(null);
     }
 
     /**
@@ -130,9 +133,11 @@ public final class Lessor {
 
     /**
      * The first and last attached key, which may be the same; empty if there are none.
+     *
+     * @param closeEnough may accept two keys that only enclose the attached ones, which saves reading the engine
      */
-    public List<Key> endsNow(long id) {
-        return keys.ends(id);
+    public List<Key> endsNow(long id, Predicate<List<Key>> closeEnough) {
+        return keys.ends(id, closeEnough);
     }
 
     public void grant(EngineBatch batch, Lease lease) {
@@ -158,6 +163,7 @@ public final class Lessor {
         assert !keys.attached(id).hasNext() : "lease " + id + " still has keys";
         batch.delete(Bucket.LEASE, LeaseKeys.idBytes(id));
         changes.put(id, Optional.empty());
+        keys.revoked(id);
         notifications.add(listener -> listener.revoked(id));
     }
 
@@ -202,7 +208,7 @@ public final class Lessor {
      * Reloads all leases from the engine.
      */
     public void reload() {
-        keys.forgetChanges();
+        keys.forgetAll();
         changes.clear();
         notifications.clear();
         leases.clear();

@@ -14,6 +14,7 @@ import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import java.util.List;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,17 +24,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Each check returns null if access is allowed, otherwise the error.
  */
 public final class CommandAccess {
+    /** Finds the first and last key of a lease. */
+    public interface LeaseEnds {
+        /** Returns those keys, or enclosing ones that pass the test. Empty if there are none; null if unknown. */
+        @Nullable
+        List<Key> of(long lease, Predicate<List<Key>> closeEnough);
+    }
+
     private final AuthState auth;
     private final Caller caller;
     private final LongFunction<? extends Iterable<Key>> keysOfLease;
-    private final LongFunction<List<Key>> firstAndLastKeyOfLease;
+    private final LeaseEnds firstAndLastKeyOfLease;
 
     /**
      * @param keysOfLease the keys attached to a lease; queried only if the caller lacks access to
      * the whole keyspace
      */
     public CommandAccess(AuthState auth, Caller caller, LongFunction<List<Key>> keysOfLease) {
-        this(auth, caller, keysOfLease, lease -> List.of());
+        this(auth, caller, keysOfLease, (lease, closeEnough) -> null);
     }
 
     /**
@@ -46,7 +54,7 @@ public final class CommandAccess {
             AuthState auth,
             Caller caller,
             LongFunction<? extends Iterable<Key>> keysOfLease,
-            LongFunction<List<Key>> firstAndLastKeyOfLease) {
+            LeaseEnds firstAndLastKeyOfLease) {
         this.auth = auth;
         this.caller = caller;
         this.keysOfLease = keysOfLease;
@@ -153,12 +161,12 @@ public final class CommandAccess {
         if (auth.refusalToAdminister(caller) == null) {
             return null;
         }
-        List<Key> ends = firstAndLastKeyOfLease.apply(lease);
-        EtcdError refusal = refusalToWriteEach(ends);
-        if (refusal != null || mayWriteAllBetween(ends)) {
-            return refusal;
+        List<Key> ends = firstAndLastKeyOfLease.of(lease, this::mayWriteAllBetween);
+        if (ends != null && mayWriteAllBetween(ends)) {
+            return null;
         }
-        return refusalToWriteEach(keysOfLease.apply(lease));
+        EtcdError refusal = ends == null ? null : refusalToWriteEach(ends);
+        return refusal != null ? refusal : refusalToWriteEach(keysOfLease.apply(lease));
     }
 
     private @Nullable EtcdError refusalToWriteEach(Iterable<Key> keys) {
@@ -173,7 +181,7 @@ public final class CommandAccess {
 
     private boolean mayWriteAllBetween(List<Key> ends) {
         if (ends.isEmpty()) {
-            return false;
+            return true;
         }
         KeyRange all = new KeyRange(ends.get(0), ends.get(ends.size() - 1).successor());
         return auth.refusalToWrite(caller, all) == null;

@@ -6,6 +6,7 @@ import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.Key;
+import java.util.Collection;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -48,13 +49,13 @@ class LessorTest {
         Model published = now.copy();
         for (int step = 0; step < 150; step++) {
             change(random, lessor, batch, now);
-            check(lessor, now, published);
+            check(lessor, now, published, random.nextInt(4) == 0);
             if (random.nextInt(6) == 0) {
                 engine.write(batch);
                 batch.clear();
                 lessor.publish();
                 published = now.copy();
-                check(lessor, now, published);
+                check(lessor, now, published, random.nextInt(4) == 0);
             }
             if (random.nextInt(40) == 0) { // a restart loses the open batch
                 batch.clear();
@@ -102,11 +103,20 @@ class LessorTest {
         }
     }
 
-    private static void check(Lessor lessor, Model now, Model published) {
+    private static void assertEncloses(List<Key> bounds, Collection<Key> keys) {
+        keys.forEach(key -> assertThat(key).isBetween(bounds.get(0), bounds.get(1)));
+    }
+
+    private static void check(Lessor lessor, Model now, Model published, boolean exact) {
         for (long id : IDS) {
             assertThat(lessor.existsNow(id)).isEqualTo(now.leases.containsKey(id));
             assertThat(lessor.scanKeysNow(id)).containsExactlyElementsOf(now.keysOf(id));
-            assertThat(lessor.endsNow(id)).isEqualTo(ends(List.copyOf(now.keysOf(id))));
+            assertEncloses(lessor.endsNow(id, any -> true), now.keysOf(id));
+            assertEncloses(lessor.endsOf(id, any -> true), published.keysOf(id));
+            if (exact) { // narrows the cached bounds
+                assertThat(lessor.endsNow(id, any -> false)).isEqualTo(ends(List.copyOf(now.keysOf(id))));
+                assertThat(lessor.endsOf(id, any -> false)).isEqualTo(ends(List.copyOf(published.keysOf(id))));
+            }
             assertThat(lessor.scanKeys(id)).containsExactlyElementsOf(published.keysOf(id));
             assertThat(lessor.sizeOf(id, 4).keys())
                     .isEqualTo(Math.min(4, published.keysOf(id).size()));

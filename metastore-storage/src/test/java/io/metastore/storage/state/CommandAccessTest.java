@@ -143,7 +143,7 @@ class CommandAccessTest {
                     read.incrementAndGet();
                     return keys;
                 },
-                lease -> List.of(keys.get(0), keys.get(keys.size() - 1)));
+                (lease, closeEnough) -> List.of(keys.get(0), keys.get(keys.size() - 1)));
 
         assertThat(access.refusalToChangeLease(1)).isEqualTo(allowed ? null : EtcdError.PERMISSION_DENIED);
         assertThat(read).hasValue(readings);

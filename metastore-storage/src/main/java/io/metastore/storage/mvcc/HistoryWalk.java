@@ -27,6 +27,7 @@ public final class HistoryWalk implements AutoCloseable {
 
     private final EngineReader engine;
     private final long firstRevision;
+    private final byte @Nullable [] endKey;
     private byte[] stored = new byte[4 << 10];
     private int storedLength;
     private @Nullable Cursor cursor;
@@ -48,7 +49,13 @@ public final class HistoryWalk implements AutoCloseable {
 
     /** Skips the changes before a revision. */
     public HistoryWalk(EngineReader engine, long firstRevision) {
+        this(engine, firstRevision, Long.MAX_VALUE);
+    }
+
+    /** Visits the changes from one revision to another, both inclusive. */
+    public HistoryWalk(EngineReader engine, long firstRevision, long lastRevision) {
         this.engine = engine;
+        this.endKey = lastRevision == Long.MAX_VALUE ? null : History.key(lastRevision + 1, 0);
         this.firstRevision = firstRevision;
     }
 
@@ -66,7 +73,7 @@ public final class HistoryWalk implements AutoCloseable {
         }
         Cursor open = cursor;
         if (open == null) {
-            open = engine.cursor(Bucket.REV, resumeKey(), null);
+            open = engine.cursor(Bucket.REV, resumeKey(), endKey);
             cursor = open;
         }
         if (!open.next()) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.storage.engine.MemoryEngine;
+import java.util.Random;
 import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -103,5 +104,28 @@ class HashCostTest {
         store.erase();
 
         assertThat(store.mvcc.compactionHashes()).containsExactly(expected);
+    }
+
+    /** A compaction's hash uses one slice and one thread, so it is the reference. */
+    @Test
+    void slicesOfALargeHistoryGiveTheSameHash() {
+        store.mvcc.compactor().hashAll();
+        Random random = new Random(1);
+        for (int round = 0; round < 4; round++) {
+            for (int i = 0; i < KEYS; i++) {
+                String key = "k" + random.nextInt(KEYS);
+                if (random.nextInt(5) == 0) {
+                    store.delete(key);
+                } else {
+                    store.put(key, LARGE.substring(random.nextInt(LARGE.length())));
+                }
+            }
+            long revision = store.mvcc.currentRevision() - 20;
+            KvHash sliced = store.mvcc.hashKv(revision);
+            store.compact(revision);
+            store.erase();
+
+            assertThat(store.mvcc.compactionHashes()).first().isEqualTo(sliced);
+        }
     }
 }

@@ -46,7 +46,7 @@ public final class Hashes {
                 txn.requireReadable(at);
             }
             long compacted = txn.compactedRevision();
-            return new KvHash(hasher(snapshot, compacted, at, () -> false).hashLive(), compacted, at);
+            return new KvHash(hasher(snapshot, compacted, at).hashLive(), compacted, at);
         });
     }
 
@@ -55,24 +55,24 @@ public final class Hashes {
         return inSnapshot((txn, snapshot) -> {
             txn.requireReadable(revision);
             txn.requireReadable(compactRevision);
-            return hasher(snapshot, compactRevision, revision, () -> false).hashLive();
+            return hasher(snapshot, compactRevision, revision).hashLive();
         });
     }
 
     /** Hashes all replicated buckets at the current revision. */
     public int hashState() {
-        return inSnapshot((txn, snapshot) -> hasher(snapshot, txn.compactedRevision(), txn.revision(), () -> false)
-                .hashState());
+        return inSnapshot((txn, snapshot) ->
+                hasher(snapshot, txn.compactedRevision(), txn.revision()).hashState());
     }
 
     /**
-     * Computes the hash of a compaction that has not erased anything yet.
+     * Computes the hash of a compaction that has not erased anything yet. No client waits for it, so it uses one thread.
      *
      * @throws CancellationException once {@code obsolete} is true
      */
     public KvHash hashCompaction(Erasure.Job job, BooleanSupplier obsolete) {
-        return inSnapshot((txn, snapshot) ->
-                new KvHash(hasher(snapshot, job.from(), job.to(), obsolete).hashCompaction(), job.from(), job.to()));
+        return inSnapshot((txn, snapshot) -> new KvHash(
+                hasher(snapshot, job.from(), job.to(), false, obsolete).hashCompaction(), job.from(), job.to()));
     }
 
     /** Runs the hash on a snapshot that has all history of the transaction. Only a restore repeats the hash. */
@@ -95,9 +95,15 @@ public final class Hashes {
         }
     }
 
-    private KvHasher hasher(EngineSnapshot snapshot, long compacted, long revision, BooleanSupplier obsolete) {
-        return new KvHasher(snapshot, compacted, revision, store.config().cacheBytes(), () -> {
-            if (Thread.currentThread().isInterrupted() || obsolete.getAsBoolean()) {
+    private KvHasher hasher(EngineSnapshot snapshot, long compacted, long revision) {
+        return hasher(snapshot, compacted, revision, true, () -> false);
+    }
+
+    private KvHasher hasher(
+            EngineSnapshot snapshot, long compacted, long revision, boolean parallel, BooleanSupplier obsolete) {
+        Thread caller = Thread.currentThread();
+        return new KvHasher(snapshot, compacted, revision, store.config().cacheBytes(), parallel, () -> {
+            if (caller.isInterrupted() || obsolete.getAsBoolean()) {
                 throw new CancellationException("the hash was cancelled");
             }
             store.abortIfRestorePending();

@@ -12,6 +12,7 @@ import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The records above the compact revision name the older ones that they supersede, so they are hashed first. Each
  * record is read once, unless it awaits erasing or the superseded revisions exceed the memory limit.
+ *
+ * <p>A large history is hashed in slices of revisions, which two threads can share.
  */
 final class KvHasher {
     private static final byte[] SEED = "key".getBytes(StandardCharsets.US_ASCII);
@@ -30,7 +33,11 @@ final class KvHasher {
     /** Closing the engine waits for open cursors, and an open cursor pins files. */
     private static final int BYTES_PER_CURSOR = 16 << 20;
 
+    private static final int BYTES_PER_SLICE = 2 << 20;
+    private static final int MAX_SLICES = 128;
+
     private final EngineSnapshot snapshot;
+    private final int slices;
     private final long compacted;
     private final long revision;
     private final long maxSetBytes;
@@ -42,9 +49,22 @@ final class KvHasher {
     /** The live keys at the revision, once all records are hashed. */
     private long liveKeys;
 
-    /** @param checkAbort runs before each record, and throws to stop the hash */
-    KvHasher(EngineSnapshot snapshot, long compacted, long revision, long maxSetBytes, Runnable checkAbort) {
+    /**
+     * Prepares one hash.
+     *
+     * @param parallel whether a second thread may help
+     * @param checkAbort runs before each record, on either thread, and throws to stop the hash
+     */
+    KvHasher(
+            EngineSnapshot snapshot,
+            long compacted,
+            long revision,
+            long maxSetBytes,
+            boolean parallel,
+            Runnable checkAbort) {
         this.snapshot = snapshot;
+        this.slices =
+                parallel ? (int) Math.min(MAX_SLICES, 1 + HistoryWalk.recordBytes(snapshot) / BYTES_PER_SLICE) : 1;
         this.compacted = compacted;
         this.revision = revision;
         this.maxSetBytes = Math.max(MIN_SET_BYTES, maxSetBytes);
@@ -99,23 +119,22 @@ final class KvHasher {
         liveKeys = 0;
         Window window = new Window(0, compacted, keptAt);
         window.scan(Math.min(compacted, keptAt));
-        Part recent = new Part(compacted + 1, revision);
-        walk(compacted + 1, revision, (walk, record) -> {
+        List<Part> recent = hashRange(compacted + 1, revision, (part, walk, record) -> {
             window.note(record);
-            recent.add(walk, record);
+            part.add(walk, record);
             boolean replacesRecentPut = record.supersedes()
                     && record.kind() != RecordHeader.Kind.CREATION
                     && record.supersededMain() > compacted;
-            liveKeys -= replacesRecentPut ? 1 : 0;
+            part.liveDelta -= replacesRecentPut ? 1 : 0;
         });
         CrcPart seed = new CrcPart();
         seed.update(SEED);
-        return recent.after(hashCompacted(window, keptAt).after(seed.after(0)));
+        return join(hashCompacted(window, keptAt, seed.after(0)), recent);
     }
 
     /** The superseded records may not fit the heap. They are then found for one window of revisions at a time. */
-    private Part hashCompacted(Window whole, long keptAt) {
-        Part part = new Part(0, Math.min(compacted, revision));
+    private int hashCompacted(Window whole, long keptAt, int before) {
+        int hash = before;
         Window window = whole;
         while (true) {
             RevisionSet superseded = window.superseded;
@@ -124,13 +143,14 @@ final class KvHasher {
             if (superseded == null) {
                 width /= 2;
             } else {
-                walk(from, Math.min(window.to, revision), (walk, record) -> {
+                List<Part> kept = hashRange(from, Math.min(window.to, revision), (part, walk, record) -> {
                     if (!record.tombstone() && !superseded.contains(record.main(), record.sub())) {
                         part.add(walk, record);
                     }
                 });
+                hash = join(hash, kept);
                 if (window.to == compacted) {
-                    return part;
+                    return hash;
                 }
                 from = window.to + 1;
                 if (superseded.bytes() < maxSetBytes / 2) {
@@ -140,6 +160,30 @@ final class KvHasher {
             window = new Window(from, from + Math.min(compacted - from, width - 1), keptAt);
             window.scan(keptAt);
         }
+    }
+
+    /** Hashes the records from one main revision to another, both inclusive. Returns the slices in revision order. */
+    private List<Part> hashRange(long from, long to, Selector selector) {
+        if (from > to) {
+            return List.of();
+        }
+        long width = (to - from) / slices + 1;
+        return TwoThreads.map((int) ((to - from) / width) + 1, slice -> {
+            long first = from + slice * width;
+            long last = first + Math.min(width - 1, to - first);
+            Part part = new Part(first, last);
+            walk(first, last, (walk, record) -> selector.visit(part, walk, record));
+            return part;
+        });
+    }
+
+    private int join(int before, List<Part> parts) {
+        int hash = before;
+        for (Part part : parts) {
+            hash = part.after(hash);
+            liveKeys += part.liveDelta;
+        }
+        return hash;
     }
 
     /**
@@ -183,9 +227,9 @@ final class KvHasher {
         if (from > to || to < 0) {
             return;
         }
-        try (HistoryWalk walk = new HistoryWalk(snapshot, from)) {
+        try (HistoryWalk walk = new HistoryWalk(snapshot, from, to)) {
             long bytes = 0;
-            while (walk.next() && walk.revision() <= to) {
+            while (walk.next()) {
                 checkAbort.run();
                 visitor.accept(walk, RecordHeader.decode(walk.stored(), walk.keyValueStart() + walk.keyValueLength()));
                 bytes += walk.keyValueLength();
@@ -197,14 +241,16 @@ final class KvHasher {
         }
     }
 
-    private static void update(CrcPart crc, byte[] stored, int start, int end) {
-        crc.update(stored, start, end - start);
+    /** Adds a record to its slice if the hash includes it. */
+    private interface Selector {
+        void visit(Part part, HistoryWalk walk, RecordHeader record);
     }
 
     /** The hash of the included records of a range of revisions. */
     private final class Part {
         private final CrcPart crc = new CrcPart();
         private boolean bumpIsPending;
+        private long liveDelta;
 
         Part(long from, long to) {
             bumpIsPending = bump != RevisionBump.NONE && from <= bump && bump <= to;
@@ -213,8 +259,8 @@ final class KvHasher {
         void add(HistoryWalk walk, RecordHeader record) {
             addBumpUpTo(record.main());
             crc.update(walk.revisionKey());
-            update(crc, walk.stored(), walk.keyValueStart(), walk.keyValueStart() + walk.keyValueLength());
-            liveKeys += record.tombstone() ? 0 : 1;
+            crc.update(walk.stored(), walk.keyValueStart(), walk.keyValueLength());
+            liveDelta += record.tombstone() ? 0 : 1;
         }
 
         int after(int before) {
@@ -249,10 +295,16 @@ final class KvHasher {
         }
 
         void note(RecordHeader record) {
-            RevisionSet set = superseded;
             long main = record.supersededMain();
-            if (set != null && record.supersedes() && record.main() <= keptAt && main >= from && main <= to) {
-                set.add(main, record.supersededSub());
+            if (record.supersedes() && record.main() <= keptAt && main >= from && main <= to) {
+                add(main, record.supersededSub());
+            }
+        }
+
+        private synchronized void add(long main, long sub) {
+            RevisionSet set = superseded;
+            if (set != null) {
+                set.add(main, sub);
                 if (from < to && set.bytes() > maxSetBytes) {
                     superseded = null;
                 }

@@ -127,6 +127,17 @@ class ReadCostTest {
     }
 
     @Test
+    void valueTooLargeForTheRecordCacheIsLoadedOnce() {
+        Store store = new Store(Garbage.OVERWRITTEN, 0);
+        Consumer<Store> get = s -> s.fixture.get("large", 0);
+        store.fixture.put("large", "a".repeat(1 << 20));
+
+        assertThat(store.cost(get)).isGreaterThan(store.cost(get));
+        store.fixture.put("large", "b".repeat(1 << 20));
+        assertThat(store.fixture.get("large", 0).getKvs(0).getValue().byteAt(0)).isEqualTo((byte) 'b');
+    }
+
+    @Test
     void overwrittenVersionsAreFollowedOnce() {
         Store store = new Store(Garbage.OVERWRITTEN, 10 * GARBAGE);
         Consumer<Store> everyRevision = s -> {

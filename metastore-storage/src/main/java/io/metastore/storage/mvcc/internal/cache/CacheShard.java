@@ -130,6 +130,11 @@ final class CacheShard {
         return spilled;
     }
 
+    /** Needs no lock, because the limits are fixed. */
+    boolean takes(int keyLength, int payloadLength) {
+        return records.takes(keyLength, payloadLength);
+    }
+
     int stamp(int hash) {
         return stamps.get(stripe(hash));
     }

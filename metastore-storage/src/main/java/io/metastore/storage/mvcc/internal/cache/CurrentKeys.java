@@ -67,7 +67,8 @@ public final class CurrentKeys {
     }
 
     /**
-     * The newest version with its value, possibly a tombstone; null if there is no record.
+     * The newest version, possibly a tombstone; null if there is no record. A value that is too large for the record cache
+     * is left to the {@link ValueLoader}, which caches it without a copy.
      */
     public @Nullable KeyVersion newest(Key key) {
         KeyVersion cached = cache.get(key);
@@ -82,7 +83,11 @@ public final class CurrentKeys {
         boolean isWhole = !CurrentRecord.isNumbersOnly(stored, 0);
         lookups().count(Cache.INLINE_VALUES, isWhole);
         if (!isWhole) {
-            stored = history.stored(CurrentRecord.decodeNumbers(key, stored, 0, stored.length, history));
+            KeyVersion slim = CurrentRecord.decodeNumbers(key, stored, 0, stored.length, history);
+            if (!cache.takes(key, slim.keyValueLength())) {
+                return slim;
+            }
+            stored = history.stored(slim);
         }
         cache.offer(key, stored, stamp);
         return CurrentRecord.decodeWhole(key, stored, 0, stored.length);

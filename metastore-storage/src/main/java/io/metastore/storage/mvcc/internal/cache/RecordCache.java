@@ -90,6 +90,11 @@ public final class RecordCache implements AutoCloseable {
         part(hash).offer(key.bytes(), hash, stored, stamp);
     }
 
+    /** Whether the cache can hold a record of about this length. */
+    boolean takes(Key key, int length) {
+        return parts[0].takes(key.length(), length);
+    }
+
     /** Apply thread, when the engine holds the new version. */
     public void written(KeyVersion version) {
         int hash = KeyedBytes.hash(version.key().bytes());

@@ -44,7 +44,9 @@ public final class PublishedView implements VersionSource {
         }
         KeyVersion version = resolve(txn.keys().newest(key));
         txn.charge(version == null ? 0 : version.keyValueLength());
-        return version == null ? null : version.full();
+        return version == null || version.isFull()
+                ? version
+                : version.withRecord(txn.values().read(version.record().revision()));
     }
 
     private @Nullable KeyVersion resolve(@Nullable KeyVersion newest) {

@@ -158,7 +158,7 @@ public final class PrefixReader {
                 RecordHeader record = scan.record();
                 boolean isAlive = record.main() <= blocks.revision()
                         ? !record.tombstone()
-                        : txn.versions().isAliveAt(scan.version(), blocks.revision());
+                        : txn.versions().isAliveAt(scan.version(), blocks.revision(), null);
                 if (isAlive) {
                     // For a key changed since the revision, use its previous version, which is nearly always the right
                     // one.

@@ -3,6 +3,8 @@ package io.metastore.storage.mvcc;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
 import io.metastore.storage.engine.MemoryEngine;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,6 +36,29 @@ class OldRevisionTest {
         assertThat(store.mvcc.count(KEYS, then)).isOne();
         assertThat(store.mvcc.count(KEYS, then - 1)).isZero();
         assertThat(lookups).isLessThan(200);
+    }
+
+    @Test
+    void keysOfAListShareOneScanForTheirOldVersions() {
+        int keys = 200;
+        long then = 0;
+        for (int version = 0; version < 100; version++) {
+            for (int i = 0; i < keys; i++) {
+                long revision = store.put("k" + i, "v" + version);
+                then = version == 1 ? revision : then;
+            }
+        }
+        engine.beforeGet = () -> lookups++;
+        engine.onEachRecord = () -> walked++;
+
+        RangeResponse old = store.range(RangeRequest.newBuilder()
+                .setKey(copyFromUtf8("k"))
+                .setRangeEnd(copyFromUtf8("l"))
+                .setRevision(then)
+                .build());
+
+        assertThat(old.getKvsList()).hasSize(keys).allMatch(kv -> kv.getValue().equals(copyFromUtf8("v1")));
+        assertThat(lookups + walked).isLessThan(10 * keys);
     }
 
     /** The engine would read each large value in full. */

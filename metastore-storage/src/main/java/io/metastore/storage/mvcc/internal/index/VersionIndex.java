@@ -1,6 +1,7 @@
 package io.metastore.storage.mvcc.internal.index;
 
 import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.mvcc.internal.cache.CacheLookups;
 import io.metastore.storage.mvcc.internal.cache.CacheLookups.Cache;
@@ -20,10 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A missing record was erased by a compaction past the reader's revision. Callers check for that afterwards.
  */
 public final class VersionIndex {
-    /** Links followed before the key is also searched forwards from the revision. */
-    private static final int STEPS_BEFORE_FORWARD_SEARCH = 32;
-    /** A point lookup costs about as much as this many cursor steps. */
-    private static final int RECORDS_PER_STEP = 4;
+    /** A chain this short is cheaper to follow than to look for in a scan. */
+    private static final int SHORT_CHAIN = 2;
 
     private static final int KEY_OVERHEAD_BYTES = 48;
 
@@ -39,10 +38,15 @@ public final class VersionIndex {
 
     /** The live version at {@code revision} of the key of {@code newest}, possibly without its value; null if none. */
     public @Nullable KeyVersion aliveAt(KeyVersion newest, long revision) {
+        return aliveAt(newest, revision, null);
+    }
+
+    /** Like {@link #aliveAt(KeyVersion, long)}, with the scan that the keys of a range share; null for a single key. */
+    public @Nullable KeyVersion aliveAt(KeyVersion newest, long revision, @Nullable FirstChanges ahead) {
         if (newest.modRevision() <= revision) {
             return newest.isTombstone() ? null : newest;
         }
-        RecordHeader next = firstChangeAfter(revision, newest);
+        RecordHeader next = firstChangeAfter(revision, newest, ahead);
         if (next == null || isCreation(next)) {
             return null;
         }
@@ -56,21 +60,20 @@ public final class VersionIndex {
         }
         KeyVersion found = history.read(key, next.supersededMain(), next.supersededSub());
         if (found != null) {
-            VersionList extended = known.with(List.of(found));
-            lists.offer(key, extended, bytesOf(key, extended));
+            remember(found);
         }
         return found;
     }
 
     /** Whether {@link #aliveAt} would find a version. */
-    public boolean isAliveAt(KeyVersion newest, long revision) {
+    public boolean isAliveAt(KeyVersion newest, long revision, @Nullable FirstChanges ahead) {
         if (newest.modRevision() <= revision) {
             return !newest.isTombstone();
         }
         if (!newest.isTombstone() && newest.createRevision() <= revision) {
             return true;
         }
-        RecordHeader next = firstChangeAfter(revision, newest);
+        RecordHeader next = firstChangeAfter(revision, newest, ahead);
         return next != null && !isCreation(next);
     }
 
@@ -78,7 +81,7 @@ public final class VersionIndex {
         return lists.bytes();
     }
 
-    private @Nullable RecordHeader firstChangeAfter(long revision, KeyVersion newest) {
+    private @Nullable RecordHeader firstChangeAfter(long revision, KeyVersion newest, @Nullable FirstChanges ahead) {
         RecordHeader change = newest.record();
         if (change.supersededMain() <= revision) {
             return change;
@@ -90,22 +93,29 @@ public final class VersionIndex {
         }
         boolean hit = change.supersededMain() <= revision;
         lookups.count(Cache.VERSION_INDEX, hit);
-        return hit ? change : search(newest.key(), revision, change);
+        return hit ? change : search(newest.key(), revision, change, ahead);
     }
 
     /**
      * Follows the chain back from {@code later}. A key with a long chain changes often, so its first change is probably
-     * close to the revision: a forward scan from there takes turns with the chain, each going twice as far as before.
+     * close to the revision: a forward scan from there takes turns with the chain. The index keeps what the scan finds of
+     * the range's other keys, which spares them their chains.
      */
-    private @Nullable RecordHeader search(Key key, long revision, RecordHeader later) {
+    private @Nullable RecordHeader search(Key key, long revision, RecordHeader later, @Nullable FirstChanges shared) {
         List<KeyVersion> visited = new ArrayList<>();
-        KeySearch forward = new KeySearch(history, key, revision + 1);
+        FirstChanges ahead = shared != null ? shared : new FirstChanges(KeyRange.ofKey(key), revision);
         RecordHeader change = later;
         for (int steps = 1; change.supersededMain() > revision; steps++) {
-            RecordHeader first = steps >= STEPS_BEFORE_FORWARD_SEARCH && Integer.bitCount(steps) == 1
-                    ? forward.next(RECORDS_PER_STEP * steps)
-                    : null;
-            Revision next = first == null ? change.superseded() : first.revision();
+            Revision next = change.superseded();
+            if (steps > SHORT_CHAIN) {
+                for (KeyVersion first : ahead.afterLookup(history, later.main())) {
+                    if (first.key().equals(key)) {
+                        next = first.record().revision();
+                    } else {
+                        remember(first);
+                    }
+                }
+            }
             KeyVersion version =
                     next.compareTo(change.revision()) < 0 ? history.read(key, next.main(), next.sub()) : null;
             if (version == null) {
@@ -120,6 +130,12 @@ public final class VersionIndex {
             }
         }
         return change;
+    }
+
+    private void remember(KeyVersion version) {
+        Key key = version.key();
+        VersionList extended = known(key).with(List.of(version));
+        lists.offer(key, extended, bytesOf(key, extended));
     }
 
     private VersionList known(Key key) {

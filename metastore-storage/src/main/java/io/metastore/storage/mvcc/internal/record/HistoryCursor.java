@@ -2,7 +2,6 @@ package io.metastore.storage.mvcc.internal.record;
 
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.mvcc.Change;
-import io.metastore.storage.mvcc.Key;
 import java.util.Arrays;
 
 /**
@@ -11,11 +10,9 @@ import java.util.Arrays;
 public final class HistoryCursor implements AutoCloseable {
     private final Cursor cursor;
     private final byte[] header = new byte[RecordHeader.MAX_HEADER_BYTES];
-    private byte[] start = header;
     /** Main and sub in eight bytes each, big-endian. */
     private byte[] revisionKey = header;
 
-    private int storedBytes;
     private int replacedBytes;
 
     HistoryCursor(Cursor cursor) {
@@ -44,26 +41,9 @@ public final class HistoryCursor implements AutoCloseable {
         return RecordHeader.decode(header, length);
     }
 
-    /**
-     * Whether the record belongs to this key. Reads only the prefix needed to decide.
-     */
-    public boolean isOf(Key key) {
-        int enough = RecordHeader.MAX_HEADER_BYTES + 1 + Varints.MAX_BYTES + key.length();
-        if (start.length < enough) {
-            start = new byte[enough];
-        }
-        storedBytes = cursor.peekValue(start);
-        return KeyValues.isOf(
-                key,
-                start,
-                storedBytes - RecordHeader.decode(start, storedBytes).keyValueBytes());
-    }
-
-    /**
-     * The length of the record last examined by {@link #isOf}.
-     */
-    public int storedBytes() {
-        return storedBytes;
+    public KeyVersion version() {
+        byte[] stored = cursor.value();
+        return CurrentRecord.decodeWhole(null, stored, 0, stored.length);
     }
 
     public Change change() {

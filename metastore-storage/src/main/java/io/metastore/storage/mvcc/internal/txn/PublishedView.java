@@ -2,6 +2,7 @@ package io.metastore.storage.mvcc.internal.txn;
 
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.index.FirstChanges;
 import io.metastore.storage.mvcc.internal.index.VersionIndex;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import java.util.List;
@@ -55,25 +56,26 @@ public final class PublishedView implements VersionSource {
 
     @Override
     public Versions versions(KeyRange range, boolean reverse) {
-        return resolveAll(new IndexCursor(txn, range, reverse, revision, true));
+        return resolveAll(range, new IndexCursor(txn, range, reverse, revision, true));
     }
 
     /** Like {@link #versions} in key order, for a stream that reads about {@code keys} values once. */
     public Versions stream(KeyRange range, long keys) {
-        return resolveAll(new IndexCursor(txn, range, false, revision, true).streaming(keys));
+        return resolveAll(range, new IndexCursor(txn, range, false, revision, true).streaming(keys));
     }
 
     /** Like {@link #versions} in key order, for keys that will not be read again. */
     Versions onePass(KeyRange range) {
-        return resolveAll(new IndexCursor(txn, range, false, revision, true).onePass());
+        return resolveAll(range, new IndexCursor(txn, range, false, revision, true).onePass());
     }
 
-    private Versions resolveAll(IndexCursor cursor) {
+    private Versions resolveAll(KeyRange range, IndexCursor cursor) {
+        FirstChanges ahead = new FirstChanges(range, revision);
         return () -> {
             for (KeyVersion newest = cursor.next(); newest != null; newest = cursor.next()) {
                 txn.abortIfRestorePending();
                 txn.charge(KEY_BYTES);
-                KeyVersion version = resolve(newest);
+                KeyVersion version = txn.versions().aliveAt(newest, revision, ahead);
                 if (version != null) {
                     return version;
                 }
@@ -104,13 +106,14 @@ public final class PublishedView implements VersionSource {
 
     private long scanCount(KeyRange range) {
         long count = 0;
+        FirstChanges ahead = new FirstChanges(range, revision);
         IndexCursor cursor = new IndexCursor(txn, range, false, revision, true);
         while (cursor.nextPage()) {
             txn.abortIfRestorePending();
             txn.charge((long) KEY_BYTES * cursor.page().size());
             if (cursor.pageChanged()) {
                 for (KeyVersion newest : cursor.page()) {
-                    count += txn.versions().isAliveAt(newest, revision) ? 1 : 0;
+                    count += txn.versions().isAliveAt(newest, revision, ahead) ? 1 : 0;
                 }
             } else {
                 count += cursor.page().size();

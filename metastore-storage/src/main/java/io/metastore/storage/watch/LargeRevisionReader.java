@@ -1,5 +1,6 @@
 package io.metastore.storage.watch;
 
+import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
 import io.metastore.storage.mvcc.Revision;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ final class LargeRevisionReader {
     static final int EVENT_BYTES = 24;
 
     private static final long MAX_IN_FLIGHT_BYTES = 2 << 20;
+    private static final long MAX_SHARED_BYTES = 16 << 10;
 
     interface Recipient {
         /** Called on the catch-up thread. Runs the result, a call of another method, on the stream's event loop. */
@@ -26,12 +28,24 @@ final class LargeRevisionReader {
         void fail(WatchReply reply);
     }
 
+    /** A small response that is read in the same pass as an earlier one of its stream. */
+    static final class Companion {
+        final WatchFilter filter;
+        /** Complete once the earlier response is passed to {@link Recipient#send}. */
+        final List<byte[]> events = new ArrayList<>(1);
+
+        Companion(WatchFilter filter) {
+            this.filter = filter;
+        }
+    }
+
     /** One response, from {@code position} on. */
     private static final class Read {
         final Recipient recipient;
         final Watcher watcher;
         final Revision end;
         final List<byte[]> events = new ArrayList<>();
+        final WatcherIndex<Companion> companions = new WatcherIndex<>();
         Revision position;
         long bytes;
 
@@ -57,14 +71,26 @@ final class LargeRevisionReader {
         this.stepper = new Stepper(executor, this::step);
     }
 
-    /** Any thread. */
-    void request(Recipient recipient, Watcher watcher, Revision from, Revision end) {
-        reads.add(new Read(recipient, watcher, from, end));
+    /**
+     * Any thread.
+     *
+     * @param companions have no events before {@code from} or after {@code end}; together with the watcher's, their events
+     *     fit in {@link #sharedBytes}
+     */
+    void request(Recipient recipient, Watcher watcher, Revision from, Revision end, List<Companion> companions) {
+        Read read = new Read(recipient, watcher, from, end);
+        companions.forEach(companion -> read.companions.add(companion.filter.range(), companion));
+        reads.add(read);
         stepper.schedule();
     }
 
     long maxResponseBytes() {
         return history.maxResponseBytes();
+    }
+
+    /** The size of the responses that one pass may read. A stream usually takes that much without waiting. */
+    long sharedBytes() {
+        return Math.min(MAX_SHARED_BYTES, Math.min(pageBytes, maxResponseBytes()) / 4);
     }
 
     int pageBytes() {
@@ -94,15 +120,18 @@ final class LargeRevisionReader {
         try {
             read.position = history.changesBetween(read.position, read.end, 1, pageBytes, (change, previousBytes) -> {
                 if (filter.includes(change)) {
-                    byte[] event = EventCodec.encode(change, filter.prevKv() ? history.keyValueBefore(change) : null);
-                    read.events.add(event);
-                    read.bytes += EVENT_BYTES + event.length;
+                    add(read, change, filter, read.events);
                 }
+                read.companions.forEachWatching(change.key(), companion -> {
+                    if (companion.filter.kindIncluded(change)) {
+                        add(read, change, companion.filter, companion.events);
+                    }
+                });
             });
         } catch (CompactedException compacted) {
             return () -> read.recipient.fail(WatchReply.compacted(read.watcher.id(), compacted.compactRevision()));
         }
-        boolean fragments = read.watcher.wantsFragments();
+        boolean fragments = read.watcher.wantsFragments() && read.companions.isEmpty();
         if (!fragments && read.bytes > maxResponseBytes()) {
             return () ->
                     read.recipient.fail(WatchReply.tooLarge(read.watcher.id(), read.end.main(), maxResponseBytes()));
@@ -112,5 +141,11 @@ final class LargeRevisionReader {
             return () -> read.recipient.send(block, read.position);
         }
         return null;
+    }
+
+    private void add(Read read, Change change, WatchFilter filter, List<byte[]> events) {
+        byte[] event = EventCodec.encode(change, filter.prevKv() ? history.keyValueBefore(change) : null);
+        events.add(event);
+        read.bytes += EVENT_BYTES + event.length;
     }
 }

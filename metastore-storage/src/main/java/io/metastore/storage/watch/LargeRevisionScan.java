@@ -4,6 +4,7 @@ import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
 import io.metastore.storage.mvcc.Revision;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -82,8 +83,10 @@ final class LargeRevisionScan {
         if (position.main() == revision) {
             return false;
         }
+        // In this order, a stream can read the events of neighbouring watchers together.
+        watchers.values().forEach(all -> all.sort(Comparator.comparingLong(watcher -> extentOf(watcher).firstSub)));
         onLoops((watcher, states) -> {
-            Extent extent = Objects.requireNonNull(extents.get(watcher.filter()));
+            Extent extent = extentOf(watcher);
             if (extent.bytes == 0) {
                 states.resumeAt(watcher, revision + 1);
             } else {
@@ -96,6 +99,10 @@ final class LargeRevisionScan {
             }
         });
         return true;
+    }
+
+    private Extent extentOf(Watcher watcher) {
+        return Objects.requireNonNull(extents.get(watcher.filter()));
     }
 
     private void onLoops(BiConsumer<Watcher, WatcherStates> action) {

@@ -128,7 +128,7 @@ final class StreamSender implements Watcher.Stream {
         try {
             while (subscriber.isReady()) {
                 if (largeRevision != null) {
-                    if (!guard.isCurrent() || !largeRevision.advance()) {
+                    if (!guard.isCurrent() || !largeRevision.advance(queuedLargeRevisions)) {
                         break;
                     }
                     largeRevision = null;
@@ -154,12 +154,25 @@ final class StreamSender implements Watcher.Stream {
             }
         } finally {
             loop.counters().eventsTaken(events);
+            dropReadAhead();
         }
         if (written && !waiting.isEmpty() && outbox.isHalfEmpty()) {
             resumeWaitingWatchers();
         }
         if (whenEmpty != null && outbox.isEmpty()) {
             whenEmpty.run();
+        }
+    }
+
+    /** A stream that waits holds no events of large revisions. */
+    private void dropReadAhead() {
+        if (largeRevision != null) {
+            largeRevision.dropReadAhead();
+        }
+        for (LargeRevisionSender queued : queuedLargeRevisions) {
+            if (!queued.dropReadAhead()) {
+                break;
+            }
         }
     }
 

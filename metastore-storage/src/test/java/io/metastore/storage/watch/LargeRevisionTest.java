@@ -7,7 +7,9 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.storage.mvcc.Chunks;
 import io.metastore.storage.mvcc.MvccConfig;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -24,11 +26,16 @@ class LargeRevisionTest {
             IntStream.range(1000, 2000).mapToObj(i -> "k" + i).toList();
 
     private final ManualScheduler turns = new ManualScheduler();
-    private final StoreHub store = new StoreHub(MvccConfig.forHeap(160_000), WatchConfig.tiny(), turns.executor());
+    private StoreHub store;
     private FakeClient client;
 
     @BeforeEach
     void fill() {
+        open(WatchConfig.tiny());
+    }
+
+    private void open(WatchConfig config) {
+        store = new StoreHub(MvccConfig.forHeap(160_000), config, turns.executor());
         Chunks.limit(store.store, 10_000);
         store.write(KEYS.stream().map(key -> "put " + key + " " + key).collect(Collectors.joining(", ")));
         client = new FakeClient(turns.executor()).connect(store.hub);
@@ -144,5 +151,35 @@ class LargeRevisionTest {
         read(Long.MAX_VALUE);
 
         assertThat(responsesOf(1)).extracting(WatchResponse::getEventsCount).containsExactly(1);
+    }
+
+    /** Neighbouring watchers share a read, also when the client pauses in the middle of it. */
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void eachOfManySmallWatchesGetsItsOwnEventsOnce(long seed) {
+        close();
+        open(new WatchConfig(1000, 1 << 10, 4 << 10, 64 << 10, 8 << 10, 4 << 10, 1 << 10));
+        Random random = new Random(seed);
+        Map<Long, List<String>> expected = new HashMap<>();
+        for (long id = 1; id <= 300; id++) {
+            int first = random.nextInt(400);
+            int count = 1 + random.nextInt(3);
+            watch(id, KEYS.get(first), KEYS.get(first + count), random.nextBoolean());
+            expected.put(id, KEYS.subList(first, first + count));
+        }
+        store.write(KEYS.stream().map(key -> "del " + key).collect(Collectors.joining(", ")));
+        for (int i = 0; i < 3000; i++) {
+            if (!turns.runOne(random) || random.nextInt(8) == 0) {
+                client.reads(random.nextInt(4));
+            }
+        }
+        read(Long.MAX_VALUE);
+
+        expected.forEach((id, keys) -> {
+            assertThat(responsesOf(id)).singleElement().matches(response -> !response.getFragment());
+            assertThat(client.eventsOf(id))
+                    .map(event -> event.getPrevKv().getValue().toStringUtf8())
+                    .isEqualTo(keys);
+        });
     }
 }

@@ -18,6 +18,9 @@ public final class AuthFeed {
          * @param skipped whether unknown changes may lie between the states, as when a snapshot is installed
          */
         void changed(AuthState before, AuthState after, boolean skipped);
+
+        /** Reports the logout of one simple token. */
+        default void tokenEnded(String token) {}
     }
 
     private final Set<Subscriber> subscribers = ConcurrentHashMap.newKeySet();
@@ -49,6 +52,10 @@ public final class AuthFeed {
     /** Call it before a snapshot replaces the keys. The feed is behind until it next advances. */
     public void fallBehind() {
         behind = true;
+    }
+
+    void endToken(String token) {
+        subscribers.forEach(subscriber -> subscriber.tokenEnded(token));
     }
 
     public void advance(AuthState after, boolean skipped) {

@@ -17,6 +17,9 @@ public interface AuthListener {
      */
     default void loggedOut(String user) {}
 
+    /** One token is invalidated. It includes the index of its login. */
+    default void tokenEnded(String token) {}
+
     default void allLoggedOut() {}
 
     default void published(AuthState state) {}

@@ -36,6 +36,7 @@ public final class AuthStore {
 
     // Confined to the apply thread. Includes the open batch.
     private AuthState now = AuthState.INITIAL;
+    private boolean batchHasLogout;
 
     // Written by the apply thread, read by all.
     private volatile AuthState published = AuthState.INITIAL;
@@ -105,6 +106,13 @@ public final class AuthStore {
         return null;
     }
 
+    /** Apply thread: ends a token. The state is published again, so that the token's streams notice. */
+    public void logOut(String token) {
+        listeners.forEach(listener -> listener.tokenEnded(token));
+        feed.endToken(token);
+        batchHasLogout = true;
+    }
+
     /**
      * Writes another cluster's users, roles and settings to an empty column family. They become
      * visible on {@link #reload}.
@@ -163,7 +171,8 @@ public final class AuthStore {
      * Apply thread: makes the batch's changes visible after the engine write.
      */
     public void publish() {
-        if (published != now) {
+        if (published != now || batchHasLogout) {
+            batchHasLogout = false;
             published = now;
             listeners.forEach(listener -> listener.published(now));
         }

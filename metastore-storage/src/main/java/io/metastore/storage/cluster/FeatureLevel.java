@@ -14,6 +14,9 @@ public final class FeatureLevel {
     /** A restore or a force skips revisions without compacting the history before them. */
     public static final int REVISION_GAPS = 5;
 
+    /** A logout ends one simple token on all members. */
+    public static final int LOGOUT = 5;
+
     /**
      * The lowest level that a member accepts, and that all of its peers support. Stored data can name lower ones. The apply
      * thread must not use this bound, because c54203ad applies the same log without it.

@@ -261,6 +261,27 @@ public sealed interface Command {
         }
     }
 
+    /**
+     * Ends a simple token on all members. It always succeeds, because each member expires tokens by its own clock. The log
+     * stores it as a {@link LogIn} without a user.
+     */
+    record LogOut(String token) implements Command {
+        @Override
+        public Outcome applyTo(StateTxn txn) {
+            return txn.logOut(token);
+        }
+
+        @Override
+        public int level() {
+            return FeatureLevel.LOGOUT;
+        }
+
+        @Override
+        public String toString() {
+            return "LogOut";
+        }
+    }
+
     record Alarm(AlarmRequest request) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {

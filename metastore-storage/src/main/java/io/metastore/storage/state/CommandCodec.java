@@ -267,6 +267,9 @@ public final class CommandCodec {
                             .setToken(login.token())
                             .build());
         }
+        if (command instanceof Command.LogOut logout) {
+            return payloadOf(new Command.LogIn("", logout.token()));
+        }
         if (command instanceof Command.Standby standby) {
             return new Payload(LogCommand.STANDBY_FIELD_NUMBER, standby.step());
         }
@@ -361,8 +364,10 @@ public final class CommandCodec {
                         ? new Command.MergeLevels(command.getNoOp().getLevels())
                         : new Command.NoOp();
             case LOG_IN ->
-                new Command.LogIn(
-                        command.getLogIn().getUser(), command.getLogIn().getToken());
+                command.getLogIn().getUser().isEmpty()
+                        ? new Command.LogOut(command.getLogIn().getToken())
+                        : new Command.LogIn(
+                                command.getLogIn().getUser(), command.getLogIn().getToken());
             case AUTH_ENABLE,
                     AUTH_DISABLE,
                     AUTH_USER_ADD,

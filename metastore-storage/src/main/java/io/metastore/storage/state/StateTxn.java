@@ -290,6 +290,11 @@ public final class StateTxn {
         return applied(new BodyBuilder(1).raw(response.toByteArray()).build());
     }
 
+    Outcome logOut(String token) {
+        auth.logOut(token);
+        return applied();
+    }
+
     // Cluster
 
     /**

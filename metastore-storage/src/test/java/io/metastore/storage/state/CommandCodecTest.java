@@ -90,6 +90,7 @@ class CommandCodecTest {
                 new Command.Standby(
                         StandbyStep.newBuilder().setSession(-1).setCompact(7).build()),
                 new Command.LogIn("alice", "abcdefghijklmnop"),
+                new Command.LogOut("abcdefghijklmnop.7"),
                 new Command.Asked(new Caller("alice", 7), new Command.Put(Txns.put("a=1"))),
                 new Command.Asked(Caller.NOBODY, new Command.Put(Txns.put("a=1"))),
                 auth(new AuthChange.Enable()),

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.base.auth;
 
+import com.google.common.collect.MapMaker;
 import io.metastore.storage.auth.AuthListener;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class SimpleTokens implements Tokens, AuthListener {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int RANDOM_LETTERS = 16;
+    private static final Pattern FORMAT = Pattern.compile("[a-zA-Z]{" + RANDOM_LETTERS + "}\\.[0-9]{1,20}");
     /** The minimum interval between refreshes of a token's TTL. */
     private static final long RESOLUTION_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -31,6 +34,9 @@ public final class SimpleTokens implements Tokens, AuthListener {
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Login> logins = new ConcurrentHashMap<>();
     private final Map<String, Session> sessions = new ConcurrentHashMap<>();
+    /** By token. An open stream keeps its entry, so a logout reaches it after the token has idled out. */
+    private final Map<String, Session> streamSessions =
+            new MapMaker().weakValues().makeMap();
 
     private static final class Login {
         private final Session session;
@@ -81,7 +87,17 @@ public final class SimpleTokens implements Tokens, AuthListener {
     @Override
     public @Nullable Session sessionOf(String token) {
         Login login = logins.get(token);
-        return login == null || login.expiryNanos - nanoTime.getAsLong() < 0 ? null : login.session;
+        if (login == null || login.expiryNanos - nanoTime.getAsLong() < 0) {
+            return null;
+        }
+        Session session = streamSessions.computeIfAbsent(token, unused -> login.session.child());
+        // A concurrent logout may have missed the new session.
+        return logins.containsKey(token) ? session : null;
+    }
+
+    /** Whether some member could have issued this token. */
+    public static boolean isWellFormed(String token) {
+        return FORMAT.matcher(token).matches();
     }
 
     /**
@@ -152,6 +168,15 @@ public final class SimpleTokens implements Tokens, AuthListener {
         if (session != null) {
             session.end();
             logins.values().removeIf(login -> login.session.hasEnded());
+        }
+    }
+
+    @Override
+    public void tokenEnded(String token) {
+        logins.remove(token);
+        Session session = streamSessions.remove(token);
+        if (session != null) {
+            session.end();
         }
     }
 

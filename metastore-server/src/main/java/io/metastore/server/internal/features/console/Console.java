@@ -7,6 +7,7 @@ import io.metastore.server.internal.replication.cluster.PeerStatus;
 import io.metastore.server.internal.replication.lease.LeaseAuthority;
 import io.metastore.server.internal.services.gateway.Gateway;
 import io.metastore.server.internal.services.grpc.auth.Access;
+import io.metastore.server.internal.services.grpc.auth.Logouts;
 import io.metastore.server.internal.services.http.Site;
 import io.netty.channel.ChannelPipeline;
 import java.util.Set;
@@ -14,7 +15,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The web console under {@code /console/}: static files, read-only queries under {@code api/}, and a few gateway routes
+ * The web console under {@code /console/}: static files, queries and the logout under {@code api/}, and a few gateway routes
  * under {@code v3/}. All writes take those routes, so the etcd services authorize and audit them.
  */
 public final class Console implements Site {
@@ -48,11 +49,12 @@ public final class Console implements Site {
      * @param executor may block on disk I/O
      * @param readOnly whether writes are refused, whatever the user's permissions
      */
-    public Console(Sources sources, Access access, Gateway gateway, Executor executor, boolean readOnly) {
+    public Console(
+            Sources sources, Access access, Logouts logouts, Gateway gateway, Executor executor, boolean readOnly) {
         this.readOnly = readOnly;
         this.gateway = gateway;
         this.assets = new Assets(executor);
-        this.queries = new Queries(sources, access, executor, readOnly);
+        this.queries = new Queries(sources, access, logouts, executor, readOnly);
     }
 
     @Override

@@ -12,6 +12,7 @@ import com.google.gson.LongSerializationPolicy;
 import io.grpc.Status;
 import io.metastore.server.internal.features.diagnostics.sampling.Traffic;
 import io.metastore.server.internal.services.grpc.auth.Access;
+import io.metastore.server.internal.services.grpc.auth.Logouts;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyBrowser;
 import io.metastore.storage.mvcc.KeyRange;
@@ -20,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Authenticates and dispatches the read-only queries that the etcd API lacks. They read this member's local state. */
+/** Authenticates and dispatches the logout and the read-only queries that the etcd API lacks. Queries read this member's local state. */
 final class Queries {
     private static final int CHILDREN_PER_PAGE = 100;
     private static final int MAX_SEARCH_BYTES = 256;
@@ -32,9 +33,12 @@ final class Queries {
 
     record Session(boolean authEnabled, String user, boolean admin, boolean readOnly) {}
 
+    record Logout(boolean ended) {}
+
     record KeyInfo(boolean writable, long deletionRevision) {}
 
     private final Access access;
+    private final Logouts logouts;
     private final Executor executor;
     private final KeyBrowser keys;
     private final OverviewQuery overview;
@@ -42,9 +46,10 @@ final class Queries {
     private final @Nullable Traffic traffic;
     private final boolean readOnly;
 
-    Queries(Console.Sources sources, Access access, Executor executor, boolean readOnly) {
+    Queries(Console.Sources sources, Access access, Logouts logouts, Executor executor, boolean readOnly) {
         this.readOnly = readOnly;
         this.access = access;
+        this.logouts = logouts;
         this.executor = executor;
         this.keys = new KeyBrowser(sources.replica().state().store());
         this.overview = new OverviewQuery(sources.replica(), sources.peers(), sources.scrapes(), executor);
@@ -54,6 +59,9 @@ final class Queries {
 
     /** Returns the result as JSON. */
     CompletableFuture<String> run(String name, String body, @Nullable String authorization) {
+        if (name.equals("logout")) {
+            return logouts.logOut(authorization).thenApply(ended -> JSON.toJson(new Logout(ended)));
+        }
         Viewer viewer = Viewer.authenticate(access, authorization);
         return completedFuture(body)
                 .thenComposeAsync(json -> dispatch(name, new QueryArguments(json), viewer), executor)

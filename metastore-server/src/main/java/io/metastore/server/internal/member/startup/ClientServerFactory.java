@@ -191,6 +191,7 @@ final class ClientServerFactory {
                         config,
                         replica,
                         auth.access(),
+                        auth.tokens(),
                         background.leases(),
                         background.priority(),
                         threads,

@@ -2,6 +2,7 @@ package io.metastore.server.internal.member.startup;
 
 import io.grpc.Channel;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.internal.base.auth.Tokens;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.base.metrics.Scrapes;
@@ -16,6 +17,7 @@ import io.metastore.server.internal.services.gateway.Gateway;
 import io.metastore.server.internal.services.grpc.GrpcServer;
 import io.metastore.server.internal.services.grpc.Services;
 import io.metastore.server.internal.services.grpc.auth.Access;
+import io.metastore.server.internal.services.grpc.auth.Logouts;
 import io.metastore.server.internal.services.http.Health;
 import io.metastore.server.internal.services.http.HttpEndpoint;
 import io.metastore.server.internal.services.http.OriginPolicy;
@@ -27,6 +29,7 @@ record HttpFrontFactory(
         ServerConfig config,
         Replica replica,
         Access access,
+        Tokens tokens,
         LeaderLeases leases,
         PriorityKeeper priority,
         MemberThreads threads,
@@ -60,6 +63,7 @@ record HttpFrontFactory(
             http = http.with(new Console(
                     sources,
                     access,
+                    new Logouts(access, tokens, replica.proposer()::submit),
                     gateway,
                     threads.pool("console", 2, CONSOLE_QUEUE),
                     config.http().consoleReadOnly()));

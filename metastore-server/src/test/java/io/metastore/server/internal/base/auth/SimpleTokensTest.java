@@ -83,6 +83,23 @@ class SimpleTokensTest {
     }
 
     @Test
+    void logoutEndsTheStreamsOfOneTokenEvenAfterItIdledOut() {
+        tokens.loggedIn("u", "abc", 7);
+        tokens.loggedIn("u", "def", 8);
+        Session ended = tokens.sessionOf("abc.7");
+        Session other = tokens.sessionOf("def.8");
+        pass(TTL.plusNanos(1));
+        tokens.expire();
+
+        tokens.tokenEnded("abc.7");
+
+        assertThat(ended.hasEnded()).isTrue();
+        assertThat(other.hasEnded()).isFalse();
+        tokens.loggedOut("u");
+        assertThat(other.hasEnded()).isTrue();
+    }
+
+    @Test
     void newTokensAreSixteenRandomLetters() {
         Set<String> seen = new HashSet<>();
         for (int i = 0; i < 100; i++) {

@@ -7,17 +7,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.grpc.Channel;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
+import io.metastore.server.internal.services.grpc.watch.WatchCall;
 import io.metastore.server.internal.services.http.RawHttp;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.HashMap;
@@ -172,6 +178,65 @@ class ConsoleTest {
             token = "expired.1";
             assertThat(post("api/" + name, "{}").status()).isEqualTo(401);
         }
+    }
+
+    @Test
+    void logoutEndsOneTokenAndItsStreams() throws Exception {
+        start(Flag.CONSOLE_READ_ONLY, "true");
+        AuthFixture auth = new AuthFixture(member.channel()).setUp().enable();
+        token = auth.token("alice", AuthFixture.ALICE_PASSWORD);
+        WatchCall ended = watchKeyA(auth.as(token));
+        WatchCall other = watchKeyA(auth.alice());
+
+        assertThat(query("logout", "{}")).hasToString("{\"ended\":true}");
+
+        assertThat(ended.end().getDescription()).isEqualTo(EtcdError.INVALID_AUTH_TOKEN.text());
+        assertThat(post("v3/kv/range", "{\"key\":\"YQ==\"}").status()).isEqualTo(401);
+        AuthFixture.put(auth.root(), "a");
+        assertThat(other.next().getEventsCount()).isOne();
+        other.cancel();
+    }
+
+    @Test
+    void logoutAcceptsATokenThatOnlyOtherMembersMayKnow() throws Exception {
+        start();
+        new AuthFixture(member.channel()).setUp().enable();
+
+        token = "garbage";
+        assertThat(post("api/logout", "{}").status()).isEqualTo(401);
+        token = "abcdefghijklmnop.3";
+        assertThat(query("logout", "{}")).hasToString("{\"ended\":true}");
+    }
+
+    @Test
+    void logoutBelowItsFeatureLevelEndsTheTokenOnThisMemberAndSaysSo() throws Exception {
+        start();
+        var unused = MaintenanceGrpc.newBlockingStub(member.channel())
+                .downgrade(DowngradeRequest.newBuilder()
+                        .setAction(DowngradeRequest.DowngradeAction.ENABLE)
+                        .setVersion("level-4")
+                        .build());
+        token = new AuthFixture(member.channel()).setUp().enable().token("alice", AuthFixture.ALICE_PASSWORD);
+
+        assertThat(post("api/logout", "{}").body()).contains("needs feature level 5");
+        assertThat(post("api/session", "{}").status()).isEqualTo(401);
+    }
+
+    @Test
+    void logoutReportsThatAJwtStaysValid() throws Exception {
+        Path secret = Files.writeString(directory.resolve("secret"), "shared");
+        directory = directory.resolve("data");
+        start(Flag.AUTH_TOKEN, "jwt,sign-method=HS256,priv-key=" + secret);
+        token = new AuthFixture(member.channel()).setUp().enable().token("alice", AuthFixture.ALICE_PASSWORD);
+
+        assertThat(query("logout", "{}")).hasToString("{\"ended\":false}");
+    }
+
+    private static WatchCall watchKeyA(Channel caller) throws InterruptedException {
+        WatchCall call = WatchCall.open(caller);
+        call.create("a");
+        assertThat(call.next().getCanceled()).isFalse();
+        return call;
     }
 
     @Test

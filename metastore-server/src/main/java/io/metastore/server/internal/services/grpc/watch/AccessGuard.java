@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authorizes the watches of one stream. The credentials are checked when a watch is created. The watch
  * then lasts until the first log entry after which its user may not read the range, even if the token expires. A new password
- * ends a stream that has a token.
+ * or a logout ends a stream that has a token.
  *
  * <p>The apply thread checks the watched ranges at each change, so a later grant cannot hide a revocation from the stream's lane.
  * The guard keeps no permissions, because a copy for each stream would outgrow the heap.
@@ -167,6 +167,13 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
         String name = user;
         if (name != null && !(before.enabled() && hasSameRoles(name, before, after))) {
             deny(range -> !after.mayRead(name, range));
+        }
+    }
+
+    @Override
+    public void tokenEnded(String token) {
+        if (token.equals(credentials.token())) {
+            requireLogin();
         }
     }
 

@@ -152,6 +152,13 @@ public final class AuthState {
         return known == null ? List.of() : KeySet.union(known.readable());
     }
 
+    /** Whether the user may write at least one key. */
+    public boolean mayWriteAny(String user) {
+        Rights known = rightsOf(user);
+        return !enabled
+                || (known != null && (known.root() || !known.writable().stream().allMatch(KeySet::isEmpty)));
+    }
+
     private boolean mayTouch(String name, KeyRange range, boolean write) {
         Rights known = rightsOf(name);
         return known != null && known.allow(range, write);

@@ -31,6 +31,10 @@ final class KeySet {
         }
     }
 
+    boolean isEmpty() {
+        return byStart.isEmpty();
+    }
+
     /** Merges two ranges, or returns null if a gap separates them. The second must not start before the first. */
     private static @Nullable KeyRange joined(KeyRange first, KeyRange second) {
         Key firstEnd = first.end();

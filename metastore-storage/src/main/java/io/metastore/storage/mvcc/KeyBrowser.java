@@ -105,43 +105,106 @@ public final class KeyBrowser {
      * @param visible sorted, disjoint ranges; other keys affect neither the matches, the count nor the cursor
      */
     public Matches search(Key prefix, Predicate<Key> filter, Key from, int limit, List<KeyRange> visible) {
-        if (limit < 1) {
-            throw new IllegalArgumentException("limit must be positive: " + limit);
-        }
         List<KeyRange> ranges = intersect(intersect(visible, KeyRange.ofPrefix(prefix)), new KeyRange(from, null));
         return ReadTxn.run(state, txn -> {
             PublishedView view = new PublishedView(txn, txn.revision());
-            List<Key> matches = new ArrayList<>();
-            int scanned = 0;
-            long nameBytes = 0;
-            Key previous = from;
+            SearchStep step = new SearchStep(from, limit);
             for (KeyRange range : ranges) {
                 VersionSource.Versions versions = view.versions(range, false);
                 for (KeyVersion version = versions.next(); version != null; version = versions.next()) {
                     Key key = version.key();
-                    if (matches.size() == limit || scanned == MAX_SCANNED_KEYS || nameBytes >= PAGE_NAME_BYTES) {
-                        return new Matches(matches, scanned, shortestSeparator(previous, key));
+                    if (step.isFull()) {
+                        return step.endBefore(key);
                     }
-                    if (filter.test(key)) {
-                        matches.add(key);
-                    }
-                    scanned++;
-                    nameBytes += key.length();
-                    previous = key;
+                    step.add(key, filter.test(key));
                 }
             }
-            return new Matches(matches, scanned, null);
+            return step.last();
         });
     }
 
-    /** The revision that deleted the key; 0 if the key is live or has no tombstone. */
-    public long deletionRevision(Key key) {
+    /** Like {@link #search}, for deleted keys whose last value has not been compacted. */
+    public Matches searchDeleted(Key prefix, Predicate<Key> filter, Key from, int limit, List<KeyRange> visible) {
+        List<KeyRange> ranges = intersect(intersect(visible, KeyRange.ofPrefix(prefix)), new KeyRange(from, null));
         return ReadTxn.run(state, txn -> {
-            KeyVersion newest = txn.keys().newestMetadata(key);
-            long revision =
-                    newest != null && newest.isTombstone() ? newest.record().main() : 0;
-            return revision <= txn.revision() ? revision : 0;
+            SearchStep step = new SearchStep(from, limit);
+            for (KeyRange range : ranges) {
+                try (CurrentKeys.Scan scan = txn.keys().scan(range, false)) {
+                    while (scan.next()) {
+                        txn.abortIfRestorePending();
+                        Key key = scan.key();
+                        if (step.isFull()) {
+                            return step.endBefore(key);
+                        }
+                        RecordHeader record = scan.record();
+                        boolean readable = record.main() > txn.compactedRevision() && record.main() <= txn.revision();
+                        step.add(key, record.tombstone() && readable && filter.test(key));
+                    }
+                }
+            }
+            return step.last();
         });
+    }
+
+    /**
+     * The revision of the deletion that left the key absent at a revision; 0 if the key was live then, or no deletion is known.
+     *
+     * @param upTo 0 for the current revision
+     */
+    public long deletionRevision(Key key, long upTo) {
+        return ReadTxn.run(state, txn -> {
+            long revision = upTo > 0 ? Math.min(upTo, txn.revision()) : txn.revision();
+            KeyVersion newest = txn.keys().newestMetadata(key);
+            return newest == null || !txn.dependOn(revision) || txn.versions().isAliveAt(newest, revision, null)
+                    ? 0
+                    : txn.versions().lastChangeUpTo(newest, revision);
+        });
+    }
+
+    /** The revision of the key's current version; 0 if it has none. */
+    public long modRevision(Key key) {
+        return ReadTxn.run(state, txn -> {
+            KeyVersion version = new PublishedView(txn, txn.revision()).metadata(key);
+            return version == null ? 0 : version.modRevision();
+        });
+    }
+
+    /** Collects the matches of one step, and bounds its work. */
+    private static final class SearchStep {
+        private final List<Key> matches = new ArrayList<>();
+        private final int limit;
+        private int scanned;
+        private long nameBytes;
+        private Key previous;
+
+        SearchStep(Key from, int limit) {
+            if (limit < 1) {
+                throw new IllegalArgumentException("limit must be positive: " + limit);
+            }
+            this.previous = from;
+            this.limit = limit;
+        }
+
+        boolean isFull() {
+            return matches.size() == limit || scanned == MAX_SCANNED_KEYS || nameBytes >= PAGE_NAME_BYTES;
+        }
+
+        void add(Key key, boolean isMatch) {
+            if (isMatch) {
+                matches.add(key);
+            }
+            scanned++;
+            nameBytes += key.length();
+            previous = key;
+        }
+
+        Matches endBefore(Key key) {
+            return new Matches(matches, scanned, shortestSeparator(previous, key));
+        }
+
+        Matches last() {
+            return new Matches(matches, scanned, null);
+        }
     }
 
     private static @Nullable KeyVersion seek(PublishedView view, List<KeyRange> ranges, Key from) {

@@ -137,10 +137,39 @@ class KeyBrowserTest {
         long deletion = store.delete("deleted");
         store.put("live", "v");
 
-        assertThat(Stream.of("deleted", "live", "absent")
-                        .map(Key::of)
-                        .map(new KeyBrowser(store.mvcc)::deletionRevision))
+        assertThat(Stream.of("deleted", "live", "absent").map(Key::of).map(key -> new KeyBrowser(store.mvcc)
+                        .deletionRevision(key, 0)))
                 .containsExactly(deletion, 0L, 0L);
+    }
+
+    @Test
+    void eachEarlierLifeHasItsDeletionRevision() {
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        store.put("k", "first");
+        long first = store.delete("k");
+        store.put("other", "v");
+        store.put("k", "second");
+        long second = store.delete("k");
+        store.put("k", "third");
+
+        assertThat(Stream.of(first - 2, first - 1, first, first + 1, second - 1, second, second + 1)
+                        .map(revision -> new KeyBrowser(store.mvcc).deletionRevision(Key.of("k"), revision)))
+                .containsExactly(0L, 0L, first, first, 0L, second, 0L);
+    }
+
+    @Test
+    void searchForDeletedKeysPagesAndSkipsLiveAndHiddenOnes() {
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        Stream.of("a1", "a2", "a3", "hidden").forEach(key -> store.put(key, "v"));
+        Stream.of("a1", "a3", "hidden").forEach(store::delete);
+        KeyBrowser browser = new KeyBrowser(store.mvcc);
+        List<KeyRange> visible = List.of(KeyRange.ofPrefix(Key.of("a")));
+
+        KeyBrowser.Matches first = browser.searchDeleted(EMPTY, key -> true, EMPTY, 1, visible);
+
+        assertThat(first.keys()).containsExactly(Key.of("a1"));
+        assertThat(browser.searchDeleted(EMPTY, key -> true, first.next(), 9, visible))
+                .isEqualTo(new KeyBrowser.Matches(List.of(Key.of("a3")), 2, null));
     }
 
     private static List<Child> topLevel(StoreFixture store, KeyRange visible) {

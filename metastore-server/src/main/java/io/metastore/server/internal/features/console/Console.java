@@ -2,6 +2,7 @@ package io.metastore.server.internal.features.console;
 
 import io.metastore.server.internal.base.metrics.Scrapes;
 import io.metastore.server.internal.features.diagnostics.sampling.Traffic;
+import io.metastore.server.internal.net.transport.CallOrigin;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.PeerStatus;
 import io.metastore.server.internal.replication.lease.LeaseAuthority;
@@ -71,6 +72,6 @@ public final class Console implements Site {
         pipeline.addLast(
                 new ConsoleHandler(assets, queries, gateway.bodies(), readOnly),
                 new StreamHeartbeat(),
-                gateway.newHandler(ROOT, GATEWAY_ROUTES, "console"));
+                gateway.newHandler(ROOT, GATEWAY_ROUTES, CallOrigin.CONSOLE));
     }
 }

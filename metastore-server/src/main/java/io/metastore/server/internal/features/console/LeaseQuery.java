@@ -33,9 +33,9 @@ final class LeaseQuery {
         this.authority = authority;
     }
 
-    /** Lists leases in unsigned order of their IDs, with the leader's TTLs. */
-    CompletableFuture<LeasePage> list(long from, Viewer viewer) {
-        List<Long> ids = finder.find(from, PAGE_LEASES + 1, viewer);
+    /** Lists leases in unsigned order of their IDs, with the leader's TTLs. See {@link LeaseFinder#find} for the text. */
+    CompletableFuture<LeasePage> list(long from, String text, Viewer viewer) {
+        List<Long> ids = finder.find(from, text, PAGE_LEASES + 1, viewer);
         List<CompletableFuture<Row>> rows =
                 ids.stream().limit(PAGE_LEASES).map(id -> row(id, viewer)).toList();
         return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))

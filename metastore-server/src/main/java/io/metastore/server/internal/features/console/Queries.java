@@ -11,14 +11,17 @@ import com.google.gson.JsonSerializer;
 import com.google.gson.LongSerializationPolicy;
 import io.grpc.Status;
 import io.metastore.server.internal.features.diagnostics.sampling.Traffic;
+import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.auth.Logouts;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyBrowser;
 import io.metastore.storage.mvcc.KeyRange;
 import java.util.Base64;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Authenticates and dispatches the logout and the read-only queries that the etcd API lacks. Queries read this member's local state. */
@@ -31,12 +34,14 @@ final class Queries {
                     new JsonPrimitive(Base64.getEncoder().encodeToString(key.bytes())))
             .create();
 
-    record Session(boolean authEnabled, String user, boolean admin, boolean readOnly) {}
+    record Session(
+            boolean authEnabled, String user, boolean admin, boolean readOnly, boolean mayWrite, boolean hasLeader) {}
 
     record Logout(boolean ended) {}
 
-    record KeyInfo(boolean writable, long deletionRevision) {}
+    record KeyInfo(boolean writable, long modRevision, long deletionRevision) {}
 
+    private final Replica replica;
     private final Access access;
     private final Logouts logouts;
     private final Executor executor;
@@ -48,6 +53,7 @@ final class Queries {
 
     Queries(Console.Sources sources, Access access, Logouts logouts, Executor executor, boolean readOnly) {
         this.readOnly = readOnly;
+        this.replica = sources.replica();
         this.access = access;
         this.logouts = logouts;
         this.executor = executor;
@@ -73,9 +79,7 @@ final class Queries {
 
     private CompletableFuture<?> dispatch(String name, QueryArguments arguments, Viewer viewer) {
         return switch (name) {
-            case "session" ->
-                completedFuture(
-                        new Session(viewer.auth().enabled(), viewer.caller().user(), viewer.isAdmin(), readOnly));
+            case "session" -> completedFuture(session(viewer));
             case "overview" -> overview.read(viewer);
             case "children" ->
                 completedFuture(keys.list(
@@ -85,27 +89,53 @@ final class Queries {
                         CHILDREN_PER_PAGE,
                         viewer.readableRanges()));
             case "search" -> completedFuture(search(arguments, viewer));
-            case "key" -> completedFuture(keyInfo(arguments.key("key"), viewer));
-            case "leases" -> leases.list(arguments.int64("from"), viewer);
+            case "search-deleted" -> completedFuture(searchDeleted(arguments, viewer));
+            case "key" -> completedFuture(keyInfo(arguments.key("key"), arguments.int64("revision"), viewer));
+            case "exist" -> completedFuture(exist(arguments.keys("keys"), viewer));
+            case "leases" -> leases.list(arguments.int64("from"), lowerCase(arguments.key("text")), viewer);
             case "lease-keys" -> completedFuture(leases.keys(arguments.int64("id"), arguments.key("from"), viewer));
             case "traffic" -> completedFuture(TrafficQuery.read(traffic, viewer));
             default -> throw Status.NOT_FOUND.withDescription("Not Found").asRuntimeException();
         };
     }
 
+    private Session session(Viewer viewer) {
+        String user = viewer.caller().user();
+        return new Session(
+                viewer.auth().enabled(),
+                user,
+                viewer.isAdmin(),
+                readOnly,
+                !readOnly && viewer.auth().mayWriteAny(user),
+                replica.raft().leadership().hasLeader());
+    }
+
     private KeyBrowser.Matches search(QueryArguments arguments, Viewer viewer) {
-        String text = lowerCase(arguments.key("text"));
-        if (text.isEmpty() || text.length() > MAX_SEARCH_BYTES) {
-            throw Status.INVALID_ARGUMENT
-                    .withDescription("the search text must have 1 to " + MAX_SEARCH_BYTES + " bytes")
-                    .asRuntimeException();
-        }
         return keys.search(
                 arguments.key("prefix"),
-                key -> lowerCase(key).contains(text),
+                nameFilter(arguments, 1),
                 arguments.key("from"),
                 CHILDREN_PER_PAGE,
                 viewer.readableRanges());
+    }
+
+    private KeyBrowser.Matches searchDeleted(QueryArguments arguments, Viewer viewer) {
+        return keys.searchDeleted(
+                arguments.key("prefix"),
+                nameFilter(arguments, 0),
+                arguments.key("from"),
+                CHILDREN_PER_PAGE,
+                viewer.readableRanges());
+    }
+
+    private static Predicate<Key> nameFilter(QueryArguments arguments, int minBytes) {
+        String text = lowerCase(arguments.key("text"));
+        if (text.length() < minBytes || text.length() > MAX_SEARCH_BYTES) {
+            throw Status.INVALID_ARGUMENT
+                    .withDescription("the search text must have " + minBytes + " to " + MAX_SEARCH_BYTES + " bytes")
+                    .asRuntimeException();
+        }
+        return key -> lowerCase(key).contains(text);
     }
 
     /** One character per byte, since keys need not be UTF-8. */
@@ -113,10 +143,20 @@ final class Queries {
         return Ascii.toLowerCase(new String(key.bytes(), ISO_8859_1));
     }
 
-    private KeyInfo keyInfo(Key key, Viewer viewer) {
+    /** An unreadable key counts as absent. */
+    private List<Boolean> exist(List<Key> names, Viewer viewer) {
+        return names.stream()
+                .map(key ->
+                        viewer.auth().mayRead(viewer.caller().user(), KeyRange.ofKey(key)) && keys.modRevision(key) > 0)
+                .toList();
+    }
+
+    private KeyInfo keyInfo(Key key, long revision, Viewer viewer) {
         KeyRange range = KeyRange.ofKey(key);
         Access.require(viewer.auth().refusalToRead(viewer.caller(), range));
         return new KeyInfo(
-                !readOnly && viewer.auth().refusalToWrite(viewer.caller(), range) == null, keys.deletionRevision(key));
+                !readOnly && viewer.auth().refusalToWrite(viewer.caller(), range) == null,
+                keys.modRevision(key),
+                keys.deletionRevision(key, revision));
     }
 }

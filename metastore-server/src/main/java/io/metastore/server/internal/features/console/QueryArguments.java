@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.console;
 
+import com.google.common.base.Splitter;
 import com.google.gson.stream.JsonReader;
 import io.grpc.Status;
 import io.metastore.storage.mvcc.Key;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class QueryArguments {
     /** A query has a few arguments. Each would take far more memory than its JSON. */
     private static final int MAX_FIELDS = 32;
+
+    private static final int MAX_KEYS = 100;
 
     /** The value is null if it is not a string, number or boolean. */
     private final Map<String, @Nullable String> fields = new HashMap<>();
@@ -47,8 +51,21 @@ final class QueryArguments {
 
     /** Empty if the field is absent. */
     Key key(String name) {
+        return decode(name, text(name, ""));
+    }
+
+    /** The keys in a field that separates them with commas. */
+    List<Key> keys(String name) {
+        List<String> encoded = Splitter.on(',').limit(MAX_KEYS + 1).splitToList(text(name, ""));
+        if (encoded.size() > MAX_KEYS) {
+            throw invalid(name + " has more than " + MAX_KEYS + " keys");
+        }
+        return encoded.stream().map(key -> decode(name, key)).toList();
+    }
+
+    private static Key decode(String name, String base64) {
         try {
-            return Key.of(Base64.getDecoder().decode(text(name, "")));
+            return Key.of(Base64.getDecoder().decode(base64));
         } catch (IllegalArgumentException malformed) {
             throw invalid(name + " must be base64");
         }

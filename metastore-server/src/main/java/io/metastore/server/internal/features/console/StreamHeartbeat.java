@@ -12,10 +12,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Adds empty lines to the console's streaming responses, so that proxies do not time out a quiet watch. */
+/** Adds empty lines to the console's streaming responses, so that the page can tell a quiet watch from a dead one. */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class StreamHeartbeat extends ChannelDuplexHandler {
-    private static final long INTERVAL_SECONDS = 15;
+    private static final long INTERVAL_SECONDS = 1;
 
     private boolean consoleRequest;
     private @Nullable Future<?> timer;

@@ -20,6 +20,9 @@ public final class CallOrigin {
     /** The {@link #via} of the JSON gateway. */
     public static final String GATEWAY = "gateway";
 
+    /** The {@link #via} of the web console. */
+    public static final String CONSOLE = "console";
+
     private static final Metadata.Key<String> HEADER =
             Metadata.Key.of("metastore-origin", Metadata.ASCII_STRING_MARSHALLER);
 

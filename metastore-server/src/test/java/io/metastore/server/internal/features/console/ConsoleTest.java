@@ -171,8 +171,17 @@ class ConsoleTest {
     void everyQueryNeedsAValidToken() throws Exception {
         start();
         new AuthFixture(member.channel()).setUp().enable();
-        for (String name :
-                List.of("session", "overview", "children", "search", "key", "leases", "lease-keys", "traffic")) {
+        for (String name : List.of(
+                "session",
+                "overview",
+                "children",
+                "search",
+                "search-deleted",
+                "exist",
+                "key",
+                "leases",
+                "lease-keys",
+                "traffic")) {
             token = "";
             assertThat(post("api/" + name, "{}").body()).contains("user name is empty");
             token = "expired.1";
@@ -259,6 +268,14 @@ class ConsoleTest {
                 .map(JsonElement::getAsString)
                 .containsExactly(base64("a"), base64("shared/mine"));
         assertThat(query("lease-keys", "{\"id\":\"2\"}").getAsJsonArray("keys")).isEmpty();
+        String names = base64("a") + "," + base64("a2") + "," + base64("secret/1");
+        assertThat(post("api/exist", "{\"keys\":\"" + names + "\"}").body()).isEqualTo("[true,false,false]");
+        for (String text : List.of("0000000000000002", "2")) {
+            assertThat(column(query("leases", "{\"text\":\"" + base64(text) + "\"}"), "leases", "id"))
+                    .isEmpty();
+        }
+        assertThat(column(query("leases", "{\"text\":\"" + base64("0000000000000001") + "\"}"), "leases", "id"))
+                .containsExactly("1");
         assertThat(query("overview", "{}").toString())
                 .contains("\"keys\":\"2\"")
                 .doesNotContain("storage");
@@ -324,6 +341,9 @@ class ConsoleTest {
         start();
 
         assertThat(post("api/search", "{}").body()).contains("must have 1 to 256 bytes");
+        assertThat(post("api/exist", "{\"keys\":\"" + "YQ==,".repeat(101) + "\"}")
+                        .body())
+                .contains("more than 100 keys");
         assertThat(post("api/children", "[").body()).contains("must be a JSON object");
         assertThat(post("api/children", "{\"prefix\":\"!\"}").body()).contains("prefix must be base64");
         assertThat(post("api/children", "{\"prefix\":[]}").body()).contains("prefix must be a string");

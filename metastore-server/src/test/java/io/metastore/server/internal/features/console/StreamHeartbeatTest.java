@@ -23,7 +23,7 @@ class StreamHeartbeatTest {
         channel.writeInbound(new DefaultHttpRequest(HTTP_1_1, HttpMethod.POST, uri));
 
         channel.writeOutbound(new DefaultHttpResponse(HTTP_1_1, HttpResponseStatus.OK));
-        channel.advanceTimeBy(20, TimeUnit.SECONDS);
+        channel.advanceTimeBy(1500, TimeUnit.MILLISECONDS);
         channel.runPendingTasks();
         channel.writeOutbound(LastHttpContent.EMPTY_LAST_CONTENT);
         channel.advanceTimeBy(20, TimeUnit.SECONDS);

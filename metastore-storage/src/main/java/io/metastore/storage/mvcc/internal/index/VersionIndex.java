@@ -77,6 +77,15 @@ public final class VersionIndex {
         return next != null && !isCreation(next);
     }
 
+    /** The revision of the key's last change at or before {@code revision}; 0 if none is known. */
+    public long lastChangeUpTo(KeyVersion newest, long revision) {
+        if (newest.modRevision() <= revision) {
+            return newest.modRevision();
+        }
+        RecordHeader next = firstChangeAfter(revision, newest, null);
+        return next == null ? 0 : next.supersededMain();
+    }
+
     public long bytes() {
         return lists.bytes();
     }

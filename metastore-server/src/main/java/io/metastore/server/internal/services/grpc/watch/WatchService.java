@@ -11,6 +11,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.net.transport.CallOrigin;
 import io.metastore.server.internal.replication.LoopContext;
 import io.metastore.server.internal.services.grpc.interceptor.Auditor;
 import io.metastore.server.internal.services.grpc.interceptor.CallChecks;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 
 /** etcdserverpb.Watch: one {@link WatchStream} per call, on the event loop of its connection. */
 public final class WatchService implements AutoCloseable {
+    /** A browser cannot send progress requests, because it completes a request before it reads the response. */
+    private static final Duration CONSOLE_PROGRESS_INTERVAL = Duration.ofMillis(500);
+
     /**
      * Responses are encoded by hand: the header, then the body from the store, whose event bytes all recipients share.
      */
@@ -105,7 +109,8 @@ public final class WatchService implements AutoCloseable {
                 () -> fenced,
                 streams::remove);
         streams.add(stream);
-        stream.open(CallChecks.needsLeader(metadata));
+        boolean isConsole = CallOrigin.of(call.getAttributes(), metadata).via().equals(CallOrigin.CONSOLE);
+        stream.open(CallChecks.needsLeader(metadata), isConsole ? CONSOLE_PROGRESS_INTERVAL : parts.progressInterval());
         return stream;
     }
 

@@ -24,6 +24,7 @@ import io.metastore.storage.watch.StreamWatches;
 import io.metastore.storage.watch.WatchGuard;
 import io.metastore.storage.watch.WatchReply;
 import io.metastore.storage.watch.WatchSubscriber;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -72,6 +73,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
 
     private @Nullable StreamWatches watches;
     private @Nullable Future<?> progressTicks;
+    private Duration progressInterval = Duration.ZERO;
     private boolean readingPaused;
     private boolean halfClosed;
     private boolean closed;
@@ -108,12 +110,13 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
                 this::resume);
     }
 
-    void open(boolean needsLeader) {
+    void open(boolean needsLeader, Duration progressEvery) {
         if (needsLeader) {
             parts.leader().watch(onLeaderLost);
         }
         onLane(() -> {
             if (!closed) {
+                progressInterval = progressEvery;
                 watches = parts.hub().open(this, guard);
                 call.sendHeaders(responseHeaders());
                 call.request(1);
@@ -245,7 +248,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
     }
 
     private Future<?> scheduleProgress(ScheduledExecutorService timer) {
-        long interval = parts.progressInterval().toNanos();
+        long interval = progressInterval.toNanos();
         long jitter = ThreadLocalRandom.current().nextLong(interval * PROGRESS_JITTER_PERCENT / 100 + 1);
         return timer.scheduleAtFixedRate(
                 () -> onLane(this::notifyProgress), interval + jitter, interval + jitter, TimeUnit.NANOSECONDS);

@@ -2,6 +2,7 @@
 //
 // It reads the Go types of the published k8s.io/api module. The .proto files are not enough: they lack the JSON names
 // and do not say which fields are inlined or omitted when empty. See kubernetes/decode.js for the output format.
+// To update the schema, change version and save the output of `go run .` as the console's kubernetes/schema.json.
 package main
 
 import (

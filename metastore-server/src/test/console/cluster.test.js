@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { click, expectText, fill, open, screenshot } from "./support/browser.js";
+import { click, expectNoText, expectText, fill, logIn, open, screenshot } from "./support/browser.js";
 import { base64, eventually, Member } from "./support/member.js";
 
 const cluster = await Promise.all(["meta-1", "meta-2", "meta-3"].map((name) => Member.create(name)));
 const [member, second, third] = cluster;
 before(() =>
   Promise.all([
-    member.start(["--enable-console", "--traffic-sampling=1", "--leader-priority=-7"], cluster),
+    member.start(["--enable-console", "--traffic-sampling=1", "--bcrypt-cost=4", "--leader-priority=-7"], cluster),
     second.start(["--backup-dir=backup", "--leader-priority=-7"], cluster),
     third.start(["--leader-priority=-7"], cluster),
   ]),
@@ -41,27 +41,6 @@ test("a member without the flag loads no console class", async (t) => {
   assert.ok(!second.read("classes.log").includes("io.metastore.server.internal.features.console."));
 });
 
-test("a watch resumes without a gap and reports a compaction", async (t) => {
-  const page = await open(t, member, "watch");
-  await fill(page, "Key", "/services/");
-  await click(page, "Start");
-  await expectText(page, "Live");
-  await member.put("/elsewhere", "ignored");
-  await member.put("/services/api", '{"healthy":true}');
-  await expectText(page, "1 received");
-  await click(page, "Pause");
-  await member.call("kv/deleterange", { key: base64("/services/api") });
-  const revision = await member.put("/services/search", '{"healthy":false}');
-  await click(page, "Resume");
-  await expectText(page, "3 received");
-  assert.deepEqual(await page.locator("td .badge").allTextContents(), ["Put", "Delete", "Put"]);
-  await screenshot(page, "watch");
-  await member.call("kv/compaction", { revision });
-  await fill(page, "From revision", "1");
-  await click(page, "Start");
-  await expectText(page, `Revisions before ${revision} have been compacted`);
-});
-
 test("leases count down, list their keys and page", async (t) => {
   const { ID } = await member.call("lease/grant", { ID: "9223372036854775001", TTL: 600 });
   await member.put("/sessions/worker-1", "alive", ID);
@@ -86,11 +65,82 @@ test("traffic shows hot keys and clients", async (t) => {
   await screenshot(page, "traffic");
 });
 
-test("the overview outlives the quorum and reports the loss of its member", async (t) => {
-  await Promise.all([second.destroy(), third.destroy()]);
+test("a key links to its lease, whose list can be searched and drops deleted keys", async (t) => {
+  const { ID } = await member.call("lease/grant", { ID: String(0xabcdef), TTL: 600 });
+  for (const key of ["/held/a", "/held/b"]) await member.put(key, "", ID);
+  const page = await open(t, member, "keys?key=/held/a");
+  await expectText(page, /expires in (9m|10m) \d+s/);
+  await screenshot(page, "leased-key");
+  await page.getByRole("link", { name: "0000000000abcdef" }).click();
+  await expectText(region(page, "Keys of lease 0000000000abcdef"), "/held/b");
+  await member.delete("/held/b");
+  await expectNoText(page, "/held/b");
+  await fill(page, "Lease ID", "FCD9");
+  await click(page, "Search");
+  await expectText(page, "7ffffffffffffcd9");
+  assert.equal(await page.getByRole("timer").count(), 1);
+});
+
+test("enabling auth keeps a draft, and a logout ends a duplicated tab's token on all members", async (t) => {
+  const page = await open(t, member, "keys");
+  await click(page, "New key");
+  await fill(page, "Key", "/drafted");
+  await fill(page, "Value", "before auth");
+  await member.call("auth/user/add", { name: "root", password: "secret" });
+  await member.call("auth/user/grant", { user: "root", role: "root" });
+  await member.call("auth/enable");
+  const admin = (await member.call("auth/authenticate", { name: "root", password: "secret" })).token;
+  t.after(() => member.call("auth/disable", {}, admin));
+  await click(page, "Save");
+  await logIn(page, "root", "secret");
+  await expectText(page.locator("pre"), "before auth");
+
+  const token = await page.evaluate(() => sessionStorage.getItem("metastore-token"));
+  const [duplicate] = await Promise.all([page.waitForEvent("popup"), page.evaluate("void open(location.href)")]);
+  t.after(() => duplicate.close());
+  await expectText(duplicate, "before auth");
+  const read = (each, credential) => each.call("kv/range", { key: base64("/drafted") }, credential);
+  for (const each of cluster) await read(each, token);
+  await click(page, "Log out");
+  for (const tab of [page, duplicate]) await expectText(tab, "Log in to MetaStore");
+  assert.equal(await duplicate.getByText(/before auth|may accept/).count(), 0);
+  for (const each of cluster) {
+    await read(each, admin); // This linearizable read also waits for the logout.
+    await assert.rejects(read(each, token), /invalid auth token/);
+  }
+});
+
+test("a refresh keeps the selection and the scroll position", async (t) => {
   const page = await open(t, member);
-  await expectText(page.getByRole("row", { name: "meta-3" }), "No response");
+  await page.setViewportSize({ width: 375, height: 700 });
+  const id = page.getByRole("row", { name: "meta-2" }).locator("code").first();
+  await id.selectText();
+  const view = () =>
+    region(page, "Members").evaluate((card) => {
+      const { defaultView } = card.ownerDocument;
+      return [String(defaultView.getSelection()), card.scrollLeft, defaultView.scrollY];
+    });
+  await region(page, "Members").evaluate((card) => (card.scrollIntoView(), card.scrollTo(100, 0)));
+  const before = await view();
+  assert.ok(before.every(Boolean), String(before));
+  await expectText(page, `Revision ${await member.put("/refresh", "")}`);
+  assert.deepEqual(await view(), before);
+});
+
+test("the overview and a watch report the loss of a member, the quorum and their own member", async (t) => {
+  const watching = await open(t, member, "watch?prefix=");
+  await expectText(watching, "Live");
+  const page = await open(t, member);
+  await expectText(page, "no alarms");
+  await third.destroy();
+  await expectText(page.getByRole("alert"), "Member meta-3 is not responding");
+  assert.equal(await page.getByText("no alarms").count(), 0);
+  assert.doesNotMatch(await page.getByRole("row", { name: "meta-3" }).textContent(), /Follower|Leader/);
+  await screenshot(page, "member-down");
+  await second.destroy();
   await expectText(page, "No leader");
+  await expectText(watching, "The member has no leader");
+  await expectText(watching.getByRole("status"), "Stale");
   await member.destroy();
   await expectText(page.getByRole("alert"), "The member did not respond");
   await screenshot(page, "outage");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { click, expectText, fill, open, screenshot, submit } from "./support/browser.js";
+import { click, expectNoText, expectText, fill, open, screenshot, submit } from "./support/browser.js";
 import { base64, Member } from "./support/member.js";
 
 const member = await Member.create();
@@ -28,7 +28,7 @@ test("the tree loads lazily, pages and works by keyboard", async (t) => {
   await expectText(page, "Show more");
   await expectText(page, "120 keys");
   assert.equal(await page.getByRole("treeitem", { level: 2 }).count(), 101);
-  for (const key of ["Tab", "Tab", "Tab", "Tab", "Tab", "End", "Enter"]) await page.keyboard.press(key);
+  for (const key of ["Tab", "Tab", "Tab", "Tab", "Tab", "Tab", "End", "Enter"]) await page.keyboard.press(key);
   await page.getByTitle("/jobs/219").waitFor();
   assert.equal(await page.getByRole("treeitem", { level: 2 }).count(), 120);
   for (const key of ["ArrowDown", "Enter", "ArrowLeft", "ArrowLeft"]) await page.keyboard.press(key);
@@ -108,8 +108,10 @@ test("a conflict keeps both the stored value and the draft", async (t) => {
   await click(page, "Delete");
   await member.put("contended", "newer");
   await click(page.getByRole("dialog"), "Delete");
-  await expectText(page, "Conflict");
+  await expectText(page.getByRole("dialog").locator("ins"), "newer");
   await assertStored("contended", "newer");
+  await submit(page, "Delete anyway");
+  assert.equal(await member.get("contended"), undefined);
 });
 
 test("broken JSON replaces valid JSON only after a warning", async (t) => {
@@ -219,11 +221,67 @@ test("a search pauses after a batch of matches, and can be stopped and continued
   await page.route("**/api/search", (route) => stopped.then(() => route.continue()));
   await click(page, "Continue");
   await click(page, "Stop");
-  const lateResponse = page.waitForEvent("requestfinished");
+  const lateResponse = page.waitForEvent("requestfinished", (request) => request.url().endsWith("search"));
   release();
   await lateResponse;
   await expectText(page, "Paused: 100 found");
   await click(page, "Continue");
   await expectText(page, "Done: 110 found in 111 keys");
   assert.equal(await page.getByRole("listitem").count(), 110);
+});
+
+test("search results drop deleted keys, which a search finds with their earlier lives", async (t) => {
+  await member.put("/lives/cat", "first life");
+  const deletion = (await member.delete("/lives/cat")).header.revision;
+  await member.put("/elsewhere", "");
+  await member.putAll(["/lives/cat", "/lives/dog"], "second life");
+  const page = await open(t, member, "keys");
+  await fill(page, "Search", "lives");
+  await click(page, "List");
+  await expectText(page, "Done: 2 found");
+  await member.delete("/lives/cat");
+  await expectNoText(page, "/lives/cat");
+  await expectText(page, "Done: 1 found");
+
+  await page.getByLabel("Deleted keys").check();
+  await click(page, "/lives/cat");
+  assert.equal(await page.getByRole("listitem").count(), 1);
+  await expectText(page, "second life");
+  await click(page, `Rev ${deletion - 1}`);
+  await expectText(page, `Deleted at revision ${deletion}`);
+  await screenshot(page, "deleted");
+  await click(page, "Restore this version");
+  await submit(page, "Restore");
+  await assertStored("/lives/cat", "first life");
+});
+
+test("the tree keeps its place after a save", async (t) => {
+  await member.putAll(Array.from({ length: 120 }, (_, i) => `/place/${100 + i}`));
+  const page = await openKey(t, "/place/180");
+  const tree = page.getByRole("tree");
+  await page.getByText("Show more").click();
+  await page.getByTitle("/place/210").click();
+  await page.getByRole("heading", { name: "/place/210" }).waitFor();
+  const top = await tree.evaluate((element) => element.scrollTop);
+  assert.ok(top > 0);
+  await click(page, "Edit");
+  await fill(page, "Value", "x".repeat(2000));
+  await submit(page, "Save");
+  await expectText(page.getByTitle("/place/210"), "KiB");
+  assert.equal(await tree.evaluate((element) => element.scrollTop), top);
+});
+
+test("invisible characters in a value are shown, and survive an edit", async (t) => {
+  await member.put("amount", "plain\ttext\r\n");
+  await member.put("amount", '{"pay":"\u202e001"}');
+  const page = await openKey(t, "amount");
+  const escaped = String.raw`\xe2\x80\xae001`;
+  for (const place of ["pre:not(.diff)", "ins"]) await expectText(page.locator(place), escaped);
+  assert.equal(await page.locator("del mark").count(), 0);
+  await screenshot(page, "invisible");
+  await click(page, "Edit");
+  assert.equal(await page.getByLabel("Value", { exact: true }).inputValue(), `{"pay":"${escaped}"}`);
+  await fill(page, "Value", `{"pay":"${escaped}0"}`);
+  await submit(page, "Save");
+  await assertStored("amount", '{"pay":"\u202e0010"}');
 });

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { click, expectText, open, screenshot } from "./support/browser.js";
-import { hasApiServer, samples, startApiServer } from "./support/kubernetes.js";
+import { PASSWORDS, RECORDING, samples, secret } from "./support/kubernetes.js";
 import { base64, Member } from "./support/member.js";
 
 const member = await Member.create();
@@ -12,31 +12,8 @@ after(() => member.destroy());
 
 const openKey = (t, key, page = "keys") => open(t, member, `${page}?${new URLSearchParams({ key })}`);
 
-const PASSWORDS = ["first-hunter2", "second-hunter3"];
-const secret = (password) => ({
-  apiVersion: "v1",
-  kind: "Secret",
-  metadata: { name: "database" },
-  data: { user: base64("checkout"), password: base64(password) },
-});
-
-const POD = {
-  apiVersion: "v1",
-  kind: "Pod",
-  metadata: { name: "web", labels: { app: "web" } },
-  spec: {
-    containers: [
-      {
-        name: "web",
-        image: "nginx:1.27",
-        resources: { limits: { cpu: "500m" } },
-        livenessProbe: { httpGet: { port: 80 } },
-        securityContext: { runAsUser: 0, privileged: false },
-      },
-    ],
-    volumes: [{ name: "cache", emptyDir: {} }],
-  },
-};
+const { objects } = JSON.parse(readFileSync(RECORDING));
+const putVersion = (key, index) => member.put(key, Buffer.from(objects[key].versions[index], "base64"));
 
 async function assertMasked(page) {
   const html = await page.content();
@@ -46,7 +23,7 @@ async function assertMasked(page) {
 async function checkSecret(t, key, write) {
   const page = await openKey(t, key, "watch");
   await expectText(page, "Live");
-  for (const password of PASSWORDS) await write(secret(password));
+  for (const index of PASSWORDS.keys()) await write(index);
   await expectText(page, "2 received");
   await page.getByText("Secret (v1)").first().click();
   await expectText(page, "kind: Secret");
@@ -92,39 +69,45 @@ test("a value that cannot be decoded is named and explained", async (t) => {
 });
 
 test("a Secret stored as JSON is masked", (t) =>
-  checkSecret(t, "json-secret", (object) => {
+  checkSecret(t, "json-secret", (index) => {
+    const object = secret(PASSWORDS[index]);
     const metadata = { annotations: { applied: JSON.stringify(object) } };
     return member.put("json-secret", JSON.stringify({ ...object, metadata }));
   }));
 
-test(
-  "objects written by kube-apiserver",
-  { skip: !hasApiServer && "run .ci/kubernetes first, or set K8S_BIN" },
-  async (t) => {
-    const kubectl = await startApiServer(t, member);
-    const apply = (object) => kubectl("apply --validate=false --openapi-patch=false -f -", object);
+async function assertEqualsServedJson(page, key) {
+  await click(page, "JSON");
+  const expected = JSON.parse(objects[key].served);
+  delete expected.metadata.resourceVersion; // It is the key's revision, and is not stored.
+  assert.deepEqual(JSON.parse(await page.locator("pre").first().textContent()), expected);
+}
 
-    await t.test("a Pod equals kubectl's output, and its history has field names", async (t) => {
-      apply(POD);
-      kubectl("set image pod/web web=nginx:1.28");
-      const page = await openKey(t, "/registry/pods/default/web");
-      await expectText(page.locator("del"), "image: nginx:1.27");
-      await expectText(page.locator("ins"), "image: nginx:1.28");
-      await page.getByRole("treeitem", { selected: true }).waitFor();
-      await screenshot(page, "pod");
-      await click(page, "JSON");
-      const expected = JSON.parse(kubectl("get --raw /api/v1/namespaces/default/pods/web"));
-      delete expected.metadata.resourceVersion; // It is the key's revision, and is not stored.
-      assert.deepEqual(JSON.parse(await page.locator("pre").first().textContent()), expected);
-    });
+test("kube-apiserver's Pod equals kubectl's output, and its history has field names", async (t) => {
+  const key = "/registry/pods/default/web";
+  for (const index of [0, 1]) await putVersion(key, index);
+  const page = await openKey(t, key);
+  await expectText(page.locator("del"), "image: nginx:1.27");
+  await expectText(page.locator("ins"), "image: nginx:1.28");
+  await page.getByRole("treeitem", { selected: true }).waitFor();
+  await screenshot(page, "pod");
+  await assertEqualsServedJson(page, key);
+});
 
-    await t.test("a Secret is masked until clicked", (t) =>
-      checkSecret(t, "/registry/secrets/default/database", apply),
-    );
+test("kube-apiserver's Deployment equals kubectl's output", async (t) => {
+  const key = "/registry/deployments/default/web";
+  await putVersion(key, 0);
+  const page = await openKey(t, key);
+  await expectText(page.getByLabel("History"), "kind: Deployment");
+  await assertEqualsServedJson(page.locator("section:has(dl)"), key);
+});
 
-    await t.test("an encrypted value names its provider", async (t) => {
-      kubectl("create configmap settings");
-      await expectText(await openKey(t, "/registry/configmaps/default/settings"), "Encrypted with aesgcm v1, key key1");
-    });
-  },
-);
+test("kube-apiserver's Secret is masked until clicked", (t) => {
+  const key = "/registry/secrets/default/database";
+  return checkSecret(t, key, (index) => putVersion(key, index));
+});
+
+test("kube-apiserver's encrypted value names its provider", async (t) => {
+  const key = "/registry/configmaps/default/settings";
+  await putVersion(key, 0);
+  await expectText(await openKey(t, key), "Encrypted with aesgcm v1, key key1");
+});

@@ -9,7 +9,7 @@ const executablePath = process.env.PATH.split(delimiter)
   .find(existsSync);
 assert.ok(executablePath, "chromium is not on PATH");
 
-const browser = await chromium.launch({
+export const browser = await chromium.launch({
   executablePath,
   headless: true,
   chromiumSandbox: process.getuid?.() !== 0,
@@ -24,12 +24,15 @@ const browser = await chromium.launch({
 });
 after(() => browser.close());
 
+const LAPTOP = { width: 1366, height: 650 };
+const PHONE = { width: 375, height: 700 };
+
 let window;
 
 /** Opens the console in a new tab, which has no token. A script error or a policy violation fails the test. */
 export async function open(t, member, hash = "") {
   if (!window) {
-    window = await browser.newContext({ viewport: { width: 1280, height: 860 }, ...member.tlsOptions });
+    window = await browser.newContext({ viewport: LAPTOP, ...member.tlsOptions });
     await window.newPage(); // Keeps the window open between tests; creating one is slow.
   }
   const page = await window.newPage();
@@ -37,6 +40,7 @@ export async function open(t, member, hash = "") {
   page.on("pageerror", (error) => problems.push(error.stack));
   page.on("console", (message) => /Content Security Policy/.test(message.text()) && problems.push(message.text()));
   t.after(async () => {
+    await page.goto("about:blank"); // Unlike closing, this lets the page release its stream slot.
     await page.close();
     assert.deepEqual(problems, []);
   });
@@ -57,10 +61,30 @@ export async function submit(page, name) {
   await page.locator("dialog").first().waitFor({ state: "detached" });
 }
 
+export const expectNoText = (scope, text) => scope.getByText(text).first().waitFor({ state: "detached" });
+
+export async function logIn(page, user, password) {
+  await fill(page.getByRole("dialog", { name: "Log in" }), "User", user);
+  await fill(page, "Password", password);
+  await click(page, "Log in");
+  await expectNoText(page, "Log in to MetaStore");
+}
+
+/** Runs the action, and fails unless the browser asks for a confirmation. */
+export async function answer(page, accept, action) {
+  const answered = page.waitForEvent("dialog").then((dialog) => (accept ? dialog.accept() : dialog.dismiss()));
+  await Promise.all([answered, action()]);
+}
+
+/** Fails if the page is wider than a phone. With SCREENSHOTS set, it also saves the page in both sizes and themes. */
 export async function screenshot(page, name) {
-  if (!process.env.SCREENSHOTS) return;
-  for (const colorScheme of ["dark", "light"]) {
-    await page.emulateMedia({ colorScheme });
-    await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${colorScheme}.png`) });
+  for (const [device, size] of Object.entries({ phone: PHONE, laptop: LAPTOP })) {
+    await page.setViewportSize(size);
+    assert.ok((await page.locator("html").evaluate((html) => html.scrollWidth)) <= size.width, `${name} is too wide`);
+    for (const colorScheme of process.env.SCREENSHOTS ? ["dark", "light"] : []) {
+      await page.emulateMedia({ colorScheme });
+      const path = join(process.env.SCREENSHOTS, `${name}-${device}-${colorScheme}.png`);
+      await page.screenshot({ path, fullPage: size === PHONE });
+    }
   }
 }

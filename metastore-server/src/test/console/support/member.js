@@ -82,8 +82,9 @@ export class Member {
     return readFileSync(join(this.directory, file), "utf8");
   }
 
-  async call(path, data = {}) {
-    const response = await this.http.post(`${this.url}/v3/${path}`, { data, headers: this.headers });
+  async call(path, data = {}, token = undefined) {
+    const headers = token ? { Authorization: token } : this.headers;
+    const response = await this.http.post(`${this.url}/v3/${path}`, { data, headers });
     assert.ok(response.ok(), await response.text());
     return response.json();
   }
@@ -103,10 +104,28 @@ export class Member {
     return (await this.call("kv/range", { key: base64(key) })).kvs?.[0];
   }
 
-  async destroy() {
+  delete(key) {
+    return this.call("kv/deleterange", { key: base64(key) });
+  }
+
+  /** Suspends the process while the action runs. */
+  async frozen(action) {
+    this.process.kill("SIGSTOP");
+    try {
+      await action();
+    } finally {
+      this.process.kill("SIGCONT");
+    }
+  }
+
+  async kill() {
     this.process?.kill("SIGKILL");
     await this.exited;
     await this.http?.dispose();
+  }
+
+  async destroy() {
+    await this.kill();
     rmSync(this.directory, { recursive: true, force: true });
   }
 }

@@ -1,13 +1,15 @@
 /** @import { Session } from "./lib/api.js" */
-import { onLoginRequired, query, setToken } from "./lib/api.js";
+import { endToken, onLoginRequired, query } from "./lib/api.js";
+import { announceLogout, getToken, missedLogout, setToken, wasAnnounced } from "./lib/token.js";
 import { keysPage } from "./pages/keys.js";
 import { leasesPage } from "./pages/leases.js";
 import { overviewPage } from "./pages/overview.js";
 import { trafficPage } from "./pages/traffic.js";
-import { watchPage } from "./pages/watch.js";
+import { forgetWatch, watchPage } from "./pages/watch.js";
+import { closePageDialogs, hideDrafts, showDrafts } from "./ui/dialog.js";
 import { badge, button, h, row } from "./ui/dom.js";
 import { logIn } from "./ui/login.js";
-import { load } from "./ui/states.js";
+import { load, placeholder } from "./ui/states.js";
 
 /** @type {{title: string, render: (signal: AbortSignal, parameters: URLSearchParams, session: Session) => HTMLElement}[]} */
 const PAGES = [
@@ -24,11 +26,15 @@ const main = h("main", { class: "stack", tabindex: -1 });
 let navigation = new AbortController();
 /** @type {string | undefined} */
 let currentUser;
+let logoutWarning = "";
+/** @type {Error | undefined} Set by a canceled login until the next click, so that polling does not ask again. */
+let declined;
 
 function navigate() {
   navigation.abort();
   navigation = new AbortController();
   const { signal } = navigation;
+  const { href } = location;
   const [hash, parameters] = location.hash.split("?");
   const index = Math.max(
     0,
@@ -39,8 +45,11 @@ function navigate() {
   document.title = `${title} · MetaStore`;
   const page = load(async () => {
     const session = await query("session");
-    showAccount(session);
     signal.throwIfAborted();
+    // The URL changes before its event fires, and a page may overwrite it.
+    if (location.href !== href) return "";
+    showAccount(session);
+    showDrafts(session.user);
     return render(signal, new URLSearchParams(parameters), session);
   });
   main.replaceChildren(h("h1", {}, title), page);
@@ -51,20 +60,58 @@ function showAccount({ authEnabled, user, readOnly }) {
   currentUser = user;
   account.replaceChildren(
     readOnly ? badge("Read-only console") : "",
-    authEnabled ? row(user, button("Log out", logOut)) : badge("Auth disabled", "warn"),
+    authEnabled ? row(user, button("Log out", logOutAllTabs)) : badge("Auth disabled", "warn"),
   );
 }
 
-function logOut() {
-  setToken("");
-  location.reload();
+function logOutAllTabs() {
+  announceLogout(getToken());
+  logOut(true);
 }
 
-onLoginRequired(() => logIn(currentUser));
+/** @param {boolean} endsToken false if another tab does that */
+async function logOut(endsToken) {
+  const token = getToken();
+  setToken("");
+  navigation.abort();
+  forgetWatch();
+  hideDrafts(currentUser ?? "");
+  currentUser = undefined;
+  account.replaceChildren();
+  main.replaceChildren(placeholder("Logging out…"));
+  logoutWarning = endsToken ? await endToken(token) : "";
+  declined = undefined;
+  navigate();
+}
+
+/** Returns whether another tab has logged out, which this one then does too. */
+function followLogout() {
+  const missed = missedLogout();
+  if (missed) logOut(!wasAnnounced(getToken()));
+  return missed;
+}
+
+onLoginRequired(async () => {
+  const previous = currentUser;
+  if (declined) throw declined;
+  const user = await logIn(previous, logoutWarning).catch((error) => Promise.reject((declined = error)));
+  logoutWarning = "";
+  if (previous === undefined || previous === user) return;
+  // The page shows what another user, or everybody, was allowed to see.
+  forgetWatch();
+  navigate();
+  if (previous) throw new Error(`You are now logged in as ${user}. Try again.`);
+});
 const brand = h("strong", { class: "row brand" }, h("img", { src: "icon.svg", alt: "", width: 26 }), "MetaStore");
 document.body.append(h("header", {}, brand, h("nav", {}, ...links), account), main);
-addEventListener("hashchange", () => {
+addEventListener("hashchange", ({ oldURL }) => {
+  if (!closePageDialogs()) return history.pushState(null, "", oldURL);
   navigate();
   main.focus({ preventScroll: true });
 });
-navigate();
+addEventListener("click", ({ target }) => {
+  if (target instanceof Element && target.closest("a, button")) declined = undefined;
+});
+addEventListener("storage", followLogout);
+addEventListener("pageshow", followLogout);
+if (!followLogout()) navigate();

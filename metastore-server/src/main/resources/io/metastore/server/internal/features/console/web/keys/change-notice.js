@@ -1,11 +1,15 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 /** @import { KeyValue } from "../lib/kv.js" */
-import { get } from "../lib/kv.js";
-import { watch } from "../lib/watch.js";
+import { call } from "../lib/api.js";
 import { button, h } from "../ui/dom.js";
+import { patch } from "../ui/patch.js";
+import { repeat, warning } from "../ui/states.js";
+
+const REFRESH_MILLIS = 1000;
+const TIMEOUT_MILLIS = 5000;
 
 /**
- * Stays empty until the key differs from the version on the screen.
+ * Stays empty while the key is as on the screen. It polls, because a watch would occupy one of the browser's connections.
  * @param {Bytes} key
  * @param {KeyValue | undefined} shown
  * @param {AbortSignal} signal
@@ -13,40 +17,17 @@ import { button, h } from "../ui/dom.js";
  */
 export function changeNotice(key, shown, signal, reload) {
   const notice = h("div", { role: "status" });
-  let watching = new AbortController();
-
-  // A browser opens only six HTTP/1.1 connections to a member, so a hidden tab gives up its watch.
-  async function follow() {
-    watching.abort();
-    if (document.hidden || notice.hasChildNodes()) return;
-    const own = (watching = new AbortController());
-    const stopped = AbortSignal.any([signal, own.signal]);
-    const message = await nextChange(key, shown, stopped).catch(
+  /** @param {{modRevision: string}} stored */
+  function describe({ modRevision }) {
+    if (modRevision === (shown?.mod_revision ?? "0")) return "";
+    return modRevision === "0" ? "This key has been deleted." : `This key has changed, at revision ${modRevision}.`;
+  }
+  repeat(signal, REFRESH_MILLIS, async () => {
+    const message = await call("api/key", { key: btoa(key) }, TIMEOUT_MILLIS).then(
+      describe,
       (error) => `This value may be out of date. ${error.message}`,
     );
-    if (stopped.aborted) return;
-    own.abort();
-    notice.append(h("div", { class: "notice warn row spread" }, h("span", {}, message), button("Reload", reload)));
-  }
-
-  document.addEventListener("visibilitychange", follow, { signal });
-  follow();
+    patch(notice, h("div", { role: "status" }, message && warning(message, button("Reload", reload))));
+  });
   return notice;
-}
-
-/**
- * Reads the key again once the watch exists, so no change falls between the two.
- * @param {Bytes} key
- * @param {KeyValue | undefined} shown
- * @param {AbortSignal} signal
- */
-async function nextChange(key, shown, signal) {
-  const batches = watch({ key: btoa(key) }, 0n, signal);
-  for (;;) {
-    await batches.next();
-    const stored = await get(key);
-    if (stored?.mod_revision !== shown?.mod_revision) {
-      return stored ? `This key has changed, at revision ${stored.mod_revision}.` : "This key has been deleted.";
-    }
-  }
 }

@@ -4,16 +4,19 @@ import { recognize } from "../kubernetes/stored.js";
 import { query } from "../lib/api.js";
 import { escapeBytes } from "../lib/bytes.js";
 import { hexId, size } from "../lib/format.js";
-import { ConflictError, get, put, remove, valueOf } from "../lib/kv.js";
-import { openDialog } from "../ui/dialog.js";
-import { badge, button, card, code, h, muted, row, spread, stack } from "../ui/dom.js";
+import { get, valueOf } from "../lib/kv.js";
+import { countdown } from "../ui/countdown.js";
+import { badge, button, card, code, h, row, spread, stack } from "../ui/dom.js";
+import { patch } from "../ui/patch.js";
+import { repeat } from "../ui/states.js";
 import { changeNotice } from "./change-notice.js";
-import { diffView } from "./diff-view.js";
+import { confirmDelete, confirmRestore } from "./confirm.js";
 import { openEditor } from "./editor.js";
 import { historyView } from "./history.js";
-import { jsonWarning } from "./json-warning.js";
-import { keyUrl } from "./link.js";
+import { keyUrl, leaseLink } from "./link.js";
 import { valueViewer } from "./viewer.js";
+
+const LEASE_REFRESH_MILLIS = 3000;
 
 /**
  * A key's value, history and actions.
@@ -26,28 +29,8 @@ export async function keyDetail(key, signal, reload) {
   /** @type {{writable: boolean, deletionRevision: string}} */
   const { writable, deletionRevision } = await query("key", { key: btoa(key) });
   const deleted = BigInt(deletionRevision);
-  const name = () => code(escapeBytes(key));
-
-  /** @type {(action: string, write: () => Promise<void>, ...details: (Node | string)[]) => void} */
-  const confirmWrite = (action, write, ...details) => {
-    const submit = () =>
-      write().catch((error) => {
-        if (error instanceof ConflictError) reload();
-        throw error;
-      });
-    openDialog({ title: `${action} this key?`, action, submit, done: reload }, name(), ...details);
-  };
   /** @param {KeyValue} version */
-  const restore = (version) =>
-    confirmWrite(
-      "Restore",
-      () => put(key, valueOf(version), current),
-      muted(
-        `This writes the value of revision ${version.mod_revision} ${current?.lease ? "with the current" : "without a"} lease.`,
-      ),
-      diffView(valueOf(current), valueOf(version)),
-      jsonWarning(valueOf(current), valueOf(version)) ?? "",
-    );
+  const restore = (version) => confirmRestore(key, current, version);
 
   const actions = row(
     writable ? "" : badge("Read-only"),
@@ -55,33 +38,52 @@ export async function keyDetail(key, signal, reload) {
   );
   if (writable && current) {
     actions.append(
-      button("Delete", () => confirmWrite("Delete", () => remove(key, current)), { class: "bad" }),
-      recognize(valueOf(current))?.binary
-        ? ""
-        : button("Edit", () => openEditor(key, current, reload), { class: "primary" }),
+      button("Delete", () => confirmDelete(key, current), { class: "bad" }),
+      recognize(valueOf(current))?.binary ? "" : button("Edit", () => openEditor(key, current), { class: "primary" }),
     );
   }
   const absence = deleted ? `This key was deleted at revision ${deleted}.` : "This key does not exist.";
-  const newest = current ? BigInt(current.mod_revision) : deleted && deleted - 1n;
+  const newest = current ? BigInt(current.mod_revision) : deleted;
   return stack(
     card(
       "",
-      spread(h("h2", {}, name()), actions),
+      spread(h("h2", {}, code(escapeBytes(key))), actions),
       changeNotice(key, current, signal, reload),
-      current ? stack(metadata(current), valueViewer(valueOf(current))) : h("p", { class: "notice warn" }, absence),
+      current
+        ? stack(metadata(current, signal), valueViewer(valueOf(current)))
+        : h("p", { class: "notice warn" }, absence),
     ),
     card("History", historyView({ key, current, restore: writable ? restore : undefined }, newest)),
   );
 }
 
-/** @param {KeyValue} version */
-function metadata(version) {
+/**
+ * @param {string} id
+ * @param {AbortSignal} signal
+ */
+function leaseStatus(id, signal) {
+  const remaining = h("span");
+  repeat(signal, LEASE_REFRESH_MILLIS, async () => {
+    const status = await query("leases", { text: btoa(hexId(id)) }).then(
+      ({ leases: [lease] }) => (lease ? ["expires in ", countdown(lease.ttl)] : ["has ended"]),
+      () => ["remaining time unknown"],
+    );
+    patch(remaining, h("span", {}, ...status));
+  });
+  return row(leaseLink(id), remaining);
+}
+
+/**
+ * @param {KeyValue} version
+ * @param {AbortSignal} signal
+ */
+function metadata(version, signal) {
   const facts = {
     "Mod revision": version.mod_revision,
     "Create revision": version.create_revision,
     Version: version.version,
     "Value size": size(valueOf(version).length),
-    Lease: version.lease ? code(hexId(version.lease)) : "None",
+    Lease: version.lease ? leaseStatus(version.lease, signal) : "None",
   };
   return h(
     "dl",

@@ -1,78 +1,94 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 /** @import { KeyValue } from "../lib/kv.js" */
-import { escapeBytes, unescapeBytes } from "../lib/bytes.js";
-import { ConflictError, put, valueOf } from "../lib/kv.js";
-import { hexDraft, textDraft } from "../lib/value.js";
+import { escapeBytes, splitAtInvisible, unescapeBytes } from "../lib/bytes.js";
+import { ConflictError, valueOf } from "../lib/kv.js";
+import { escapedDraft, hexDraft, textDraft } from "../lib/value.js";
 import { openDialog } from "../ui/dialog.js";
 import { choices, field, h, muted, stack } from "../ui/dom.js";
-import { errorNotice } from "../ui/states.js";
+import { errorNotice, warning } from "../ui/states.js";
 import { diffView } from "./diff-view.js";
 import { jsonWarning } from "./json-warning.js";
+import { writeAndShow } from "./writes.js";
+
+const FORMATS = new Map([
+  ["Text", textDraft],
+  ["Escaped", escapedDraft],
+  ["Hex", hexDraft],
+]);
 
 /**
  * Edits or creates a key. After a conflict it keeps the draft and offers to overwrite the version that it shows.
  * A draft that breaks stored JSON must be submitted twice.
  * @param {Bytes} initialKey
  * @param {KeyValue | undefined} original undefined for a new key
- * @param {(key: Bytes) => void} onSaved
  */
-export function openEditor(initialKey, original, onSaved) {
+export function openEditor(initialKey, original) {
   const name = h("input", { value: escapeBytes(initialKey), required: true, readonly: !!original });
   const input = valueInput(valueOf(original), !!original);
   const action = h("span", {}, "Save");
-  const conflict = stack();
-  const warning = h("div");
+  const outcome = stack();
+  const brokenJson = h("div");
+  let saved = { name: name.value, value: valueOf(original) };
   let expected = original;
   let verb = "Save";
-  const showAction = () => (action.textContent = warning.hasChildNodes() ? `${verb} anyway` : verb);
-  name.addEventListener("input", () => {
-    expected = undefined;
-    verb = "Save";
-    conflict.replaceChildren();
-  });
+  const showAction = () => (action.textContent = brokenJson.hasChildNodes() ? `${verb} anyway` : verb);
+  const hasDraft = () => name.value !== saved.name || !input.equals(saved.value);
+
+  /** @type {(stored: KeyValue | undefined, nextVerb: string, ...notes: Node[]) => void} */
+  const continueFrom = (stored, nextVerb, ...notes) => {
+    expected = stored;
+    verb = nextVerb;
+    outcome.replaceChildren(...notes);
+    showAction();
+  };
+  name.addEventListener("input", () => continueFrom(undefined, "Save"));
 
   async function submit() {
-    const value = input.read();
-    const broken = warning.hasChildNodes() ? undefined : jsonWarning(valueOf(expected), value);
+    const sent = { name: name.value, value: input.read() };
+    const broken = brokenJson.hasChildNodes() ? undefined : jsonWarning(valueOf(expected), sent.value);
     if (broken) {
-      warning.append(broken);
+      brokenJson.append(broken);
       showAction();
       return false;
     }
     try {
-      await put(unescapeBytes(name.value), value, expected);
-      return true;
+      const stored = await writeAndShow(unescapeBytes(sent.name), sent.value, expected);
+      saved = sent;
+      const note = warning(`Saved at revision ${stored?.mod_revision}, without what you have typed since.`);
+      continueFrom(name.value === sent.name ? stored : undefined, "Save", note);
+      return !hasDraft();
     } catch (error) {
-      if (error instanceof ConflictError) {
-        expected = error.current;
-        verb = expected ? "Overwrite" : "Recreate without a lease";
-        showAction();
-        conflict.replaceChildren(
+      if (error instanceof ConflictError && name.value === sent.name) {
+        continueFrom(
+          error.current,
+          error.current ? "Overwrite" : "Recreate without a lease",
           muted("Your draft compared with the stored value:"),
-          diffView(valueOf(expected), value),
+          diffView(valueOf(error.current), sent.value),
         );
-        conflict.querySelector("pre")?.focus();
+        outcome.querySelector("pre")?.focus();
       }
       throw error;
     }
   }
 
   const dialog = openDialog(
-    { title: original ? "Edit key" : "New key", action, submit, done: () => onSaved(unescapeBytes(name.value)) },
+    { title: original ? "Edit key" : "New key", action, submit, hasDraft },
     field("Key", name),
     input.element,
-    conflict,
-    warning,
+    outcome,
+    brokenJson,
   );
-  let edited = false;
   dialog.addEventListener("input", () => {
-    edited = true;
-    warning.replaceChildren();
+    brokenJson.replaceChildren();
     showAction();
   });
-  dialog.addEventListener("cancel", (event) => {
-    if (edited && !confirm("Discard your changes?")) event.preventDefault();
-  });
+}
+
+/** A textarea would hide invisible characters, so a value that has some begins escaped. @param {Bytes} value */
+function initialFormat(value) {
+  const draft = textDraft(value);
+  if (!draft) return "Hex";
+  return splitAtInvisible(draft.text).length > 1 ? "Escaped" : "Text";
 }
 
 /**
@@ -80,18 +96,15 @@ export function openEditor(initialKey, original, onSaved) {
  * @param {boolean} autofocus
  */
 function valueInput(value, autofocus) {
-  const text = textDraft(value);
-  let draft = text ?? hexDraft(value);
   const area = h("textarea", { rows: 10, "aria-label": "Value", autofocus });
-  area.value = draft.text;
   const problem = h("div");
-  const read = () => draft.parse(area.value);
-  const formats = choices(["Text", "Hex"], text ? "Text" : "Hex", (format) => {
+  let read = () => value;
+  const formats = choices(Array.from(FORMATS.keys()), initialFormat(value), (format) => {
     try {
-      const converted = format === "Text" ? textDraft(read()) : hexDraft(read());
-      if (!converted) throw new Error("This value is binary or mixes line endings. Edit it as hex.");
-      draft = converted;
+      const draft = FORMATS.get(format)?.(read());
+      if (!draft) throw new Error("This value is binary or mixes line endings. Edit it as hex.");
       area.value = draft.text;
+      read = () => draft.parse(area.value);
       problem.replaceChildren();
       return true;
     } catch (error) {
@@ -99,5 +112,13 @@ function valueInput(value, autofocus) {
       return false;
     }
   });
-  return { element: stack(formats, problem, area), read };
+  /** @param {Bytes} other */
+  function equals(other) {
+    try {
+      return read() === other;
+    } catch {
+      return false; // The input is malformed.
+    }
+  }
+  return { element: stack(formats, problem, area), read: () => read(), equals };
 }

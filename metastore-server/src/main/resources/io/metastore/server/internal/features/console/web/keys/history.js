@@ -1,7 +1,8 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 /** @import { KeyValue } from "../lib/kv.js" */
+import { query } from "../lib/api.js";
 import { get, valueOf } from "../lib/kv.js";
-import { button, choices, field, h, muted, spread, stack } from "../ui/dom.js";
+import { badge, button, choices, field, h, muted, row, spread, stack } from "../ui/dom.js";
 import { form, load } from "../ui/states.js";
 import { diffView } from "./diff-view.js";
 import { valueViewer } from "./viewer.js";
@@ -9,6 +10,7 @@ import { valueViewer } from "./viewer.js";
 const PAGE_VERSIONS = 10;
 
 /** @typedef {{key: Bytes, current?: KeyValue, restore?: (version: KeyValue) => void}} Subject */
+/** @typedef {KeyValue & {deletedAt?: bigint}} Version */
 
 /**
  * @param {Subject} subject
@@ -37,19 +39,30 @@ export function historyView(subject, newest) {
 }
 
 /**
- * Walks backwards with one point read per version.
+ * Walks backwards with one point read per version, and across deletions into the key's earlier lives.
  * @param {Bytes} key
  * @param {bigint} revision
  */
 async function readVersions(key, revision) {
-  /** @type {KeyValue[]} */
+  /** @type {Version[]} */
   const versions = [];
   try {
     while (versions.length < PAGE_VERSIONS) {
-      const version = await get(key, revision);
-      if (!version) return { versions, end: "The key has no version at this revision." };
+      const later = versions.at(-1);
+      const created = later?.version === "1";
+      /** @type {Version | undefined} */
+      let version = created ? undefined : await get(key, revision);
+      if (!version) {
+        const { deletionRevision } = await query("key", { key: btoa(key), revision: String(revision) });
+        const deletedAt = BigInt(deletionRevision);
+        const last = deletedAt ? await get(key, deletedAt - 1n) : undefined;
+        const end = later
+          ? `Created at revision ${later.create_revision}.`
+          : "The key has no version at this revision.";
+        if (!last) return { versions, end };
+        version = { ...last, deletedAt };
+      }
       versions.push(version);
-      if (version.version === "1") return { versions, end: `Created at revision ${version.create_revision}.` };
       revision = BigInt(version.mod_revision) - 1n;
     }
     // The next page repeats the oldest version, which has no predecessor to compare with on this one.
@@ -62,7 +75,7 @@ async function readVersions(key, revision) {
 
 /**
  * @param {Subject} subject
- * @param {KeyValue[]} versions newest first
+ * @param {Version[]} versions newest first
  * @param {HTMLElement} footer
  */
 function versionPicker({ current, restore }, versions, footer) {
@@ -71,11 +84,14 @@ function versionPicker({ current, restore }, versions, footer) {
   const picker = choices(labels, labels[0], (label) => {
     const index = labels.indexOf(label);
     const version = versions[index];
-    const previous = versions.at(index + 1);
+    const previous = version.version === "1" ? undefined : versions.at(index + 1);
     const restorable = restore && version.mod_revision !== current?.mod_revision;
     selected.replaceChildren(
       spread(
-        muted(`Version ${version.version}${previous ? `, compared with version ${previous.version}` : ""}`),
+        row(
+          muted(`Version ${version.version}${previous ? `, compared with version ${previous.version}` : ""}`),
+          version.deletedAt ? badge(`Deleted at revision ${version.deletedAt}`, "bad") : "",
+        ),
         restorable ? button("Restore this version", () => restore(version)) : "",
       ),
       previous ? diffView(valueOf(previous), valueOf(version)) : valueViewer(valueOf(version)),

@@ -1,5 +1,6 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 import { escapeBytes } from "../lib/bytes.js";
+import { hexId } from "../lib/format.js";
 import { code, h } from "../ui/dom.js";
 
 /** @param {Bytes} key */
@@ -7,3 +8,6 @@ export const keyUrl = (key, page = "keys") => `#${page}?${new URLSearchParams({ 
 
 /** @param {Bytes} key */
 export const keyLink = (key) => h("a", { href: keyUrl(key) }, code(escapeBytes(key)));
+
+/** @param {string} id */
+export const leaseLink = (id) => h("a", { href: `#leases?id=${hexId(id)}` }, code(hexId(id)));

@@ -1,9 +1,13 @@
 // Requests to the member. Bytes travel as base64 and 64-bit integers as decimal strings.
+import { getToken } from "./token.js";
 
-/** @typedef {{authEnabled: boolean, user: string, readOnly: boolean}} Session */
+/**
+ * @typedef {{authEnabled: boolean, user: string, admin: boolean, readOnly: boolean, mayWrite: boolean,
+ *   hasLeader: boolean}} Session
+ */
 
-const TOKEN = "metastore-token";
 const TIMEOUT_MILLIS = 30_000;
+const LOGOUT_ATTEMPTS = 4;
 const NEEDS_LOGIN = /invalid auth token|user name is empty|revision of auth store is old/;
 
 /** @type {() => Promise<void>} */
@@ -11,30 +15,45 @@ let logIn;
 /** @type {Promise<void> | undefined} */
 let pendingLogin;
 
+export class RequestError extends Error {
+  /** @param {number} status of the HTTP response; 0 if there was none */
+  constructor(message = "The member did not respond.", status = 0) {
+    super(message);
+    /** True if the request certainly had no effect. A proxy reports its timeouts as 408, 499 or 5xx. */
+    this.refused = status >= 400 && status < 499 && status !== 408;
+    this.status = status;
+  }
+}
+
+/** @param {unknown} error */
+export const needsLogin = (error) => NEEDS_LOGIN.test(String(error));
+
+/** @param {number} millis */
+export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
+
 /** @param {() => Promise<void>} prompt resolves once a new token is set */
 export function onLoginRequired(prompt) {
   logIn = prompt;
 }
 
-/** @param {string} token */
-export function setToken(token) {
-  sessionStorage.setItem(TOKEN, token);
+/** @returns {never} */
+export function noResponse() {
+  throw new RequestError();
 }
 
 /**
  * Sends one request and throws the member's error message if it fails.
  * @param {string} path
  * @param {object} body
+ * @param {Record<string, string>} extraHeaders
  */
-export async function post(path, body, signal = AbortSignal.timeout(TIMEOUT_MILLIS)) {
-  const token = sessionStorage.getItem(TOKEN);
-  const headers = { "X-MetaStore-Console": "1", ...(token && { Authorization: token }) };
-  const response = await fetch(path, { method: "POST", headers, body: JSON.stringify(body), signal }).catch((cause) => {
-    throw new Error("The member did not respond.", { cause });
-  });
+export async function post(path, body, signal = AbortSignal.timeout(TIMEOUT_MILLIS), extraHeaders = {}) {
+  const token = getToken();
+  const headers = { "X-MetaStore-Console": "1", ...(token && { Authorization: token }), ...extraHeaders };
+  const response = await fetch(path, { method: "POST", headers, body: JSON.stringify(body), signal }).catch(noResponse);
   if (response.ok) return response;
   const failure = await response.json().catch(() => ({}));
-  throw new Error((failure.error ?? failure).message ?? `HTTP status ${response.status}`);
+  throw new RequestError((failure.error ?? failure).message ?? `HTTP status ${response.status}`, response.status);
 }
 
 /**
@@ -42,14 +61,14 @@ export async function post(path, body, signal = AbortSignal.timeout(TIMEOUT_MILL
  * @param {string} path
  * @param {object} body
  */
-export async function call(path, body) {
-  const token = sessionStorage.getItem(TOKEN);
-  const send = async () => (await post(path, body)).json();
+export async function call(path, body, timeoutMillis = TIMEOUT_MILLIS) {
+  const token = getToken();
+  const send = async () => (await post(path, body, AbortSignal.timeout(timeoutMillis))).json().catch(noResponse);
   try {
     return await send();
   } catch (error) {
-    if (!NEEDS_LOGIN.test(String(error))) throw error;
-    if (token === sessionStorage.getItem(TOKEN)) pendingLogin ??= logIn().finally(() => (pendingLogin = undefined));
+    if (!needsLogin(error)) throw error;
+    if (token === getToken()) pendingLogin ??= logIn().finally(() => (pendingLogin = undefined));
     await pendingLogin;
     return send();
   }
@@ -58,4 +77,24 @@ export async function call(path, body) {
 /** @param {string} name */
 export function query(name, body = {}) {
   return call(`api/${name}`, body);
+}
+
+/**
+ * Ends a token on the cluster. Returns a warning if it may still be valid.
+ * @param {string} token
+ */
+export async function endToken(token) {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const { ended } = await (await post("api/logout", {}, undefined, { Authorization: token })).json();
+      return ended ? "" : "The browser has forgotten your token, but a JWT stays valid until it expires.";
+    } catch (error) {
+      // A member accepts one logout per second for tokens that it no longer knows.
+      if (!needsLogin(error) || attempt === LOGOUT_ATTEMPTS) {
+        const { message } = /** @type {Error} */ (error);
+        return `The browser has forgotten your token, but members may accept it until it expires. ${message}`;
+      }
+      await sleep(1000);
+    }
+  }
 }

@@ -2,6 +2,8 @@
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const INVISIBLE = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
+/** Invisible characters, except the white space of ordinary text. */
+const HIDDEN_IN_TEXT = /((?:(?![ \t\n]|\r\n|\r$)[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]){1,256})/u;
 const UTF8_SEQUENCE_OR_BYTE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]/g;
 
 /** @param {string} text */
@@ -30,6 +32,14 @@ export function escapeBytes(bytes) {
     const text = decodeUtf8(sequence);
     return text && !INVISIBLE.test(text) ? text : `\\x${hexPairs(sequence).join("\\x")}`;
   });
+}
+
+/**
+ * Splits text into visible parts, at even indexes, and the invisible characters between them.
+ * @param {string} text
+ */
+export function splitAtInvisible(text) {
+  return text.split(HIDDEN_IN_TEXT);
 }
 
 /** @param {string} text in the notation of {@link escapeBytes} */

@@ -1,19 +1,24 @@
 // Reads, and writes that are guarded by the key's modification revision.
 /** @import { Bytes } from "./bytes.js" */
-import { call } from "./api.js";
+import { call, RequestError } from "./api.js";
 
 /**
  * @typedef {{key: string, value?: string, create_revision: string, mod_revision: string, version: string,
  *   lease?: string}} KeyValue
  */
 
-const OUTCOME_UNKNOWN = /did not respond|timed out/;
+/** The writes whose outcome is unknown, as expected revision and key. @type {Set<string>} */
+const unanswered = new Set();
 
 export class ConflictError extends Error {
-  /** @param {KeyValue | undefined} current */
-  constructor(current) {
+  /**
+   * @param {KeyValue | undefined} current
+   * @param {boolean} isRetry whether an earlier attempt had no response
+   */
+  constructor(current, isRetry) {
     const change = current ? `written at revision ${current.mod_revision}` : "deleted";
-    super(`Conflict: the key was ${change}. Your change was not applied.`);
+    const outcome = isRetry ? "Your earlier attempt may have been applied." : "Your change was not applied.";
+    super(`Conflict: the key was ${change}. ${outcome}`);
     this.current = current;
   }
 }
@@ -34,37 +39,33 @@ export async function get(key, revision = 0n) {
 }
 
 /**
- * Keeps the key's lease.
+ * Writes a value and keeps the key's lease, or deletes the key. It also succeeds if the key already is as requested,
+ * because a response can be lost, and the user or the browser then repeats the request.
  * @param {Bytes} key
- * @param {Bytes} value
+ * @param {Bytes | undefined} value undefined to delete the key
  * @param {KeyValue | undefined} expected undefined if the key must not exist
+ * @returns {Promise<KeyValue | undefined>} the stored version
  */
-export function put(key, value, expected) {
-  return guarded(key, expected, { request_put: { key: btoa(key), value: btoa(value), ignore_lease: !!expected } });
-}
-
-/**
- * @param {Bytes} key
- * @param {KeyValue} expected
- */
-export function remove(key, expected) {
-  return guarded(key, expected, { request_delete_range: { key: btoa(key) } });
-}
-
-/**
- * @param {Bytes} key
- * @param {KeyValue | undefined} expected
- * @param {object} operation
- */
-async function guarded(key, expected, operation) {
-  const response = await call("v3/kv/txn", {
-    compare: [{ key: btoa(key), target: "MOD", result: "EQUAL", mod_revision: expected?.mod_revision ?? "0" }],
-    success: [operation],
-    failure: [{ request_range: { key: btoa(key) } }],
+export async function write(key, value, expected) {
+  const name = { key: btoa(key) };
+  const mod_revision = expected?.mod_revision ?? "0";
+  const attempt = `${mod_revision} ${key}`;
+  const change =
+    value === undefined
+      ? { request_delete_range: name }
+      : { request_put: { ...name, value: btoa(value), ignore_lease: !!expected } };
+  const { succeeded, responses } = await call("v3/kv/txn", {
+    compare: [{ ...name, target: "MOD", result: "EQUAL", mod_revision }],
+    success: [change, { request_range: { ...name, keys_only: true } }],
+    failure: [{ request_range: name }],
   }).catch((cause) => {
-    throw OUTCOME_UNKNOWN.test(cause.message)
-      ? new Error(`The change may have been applied. ${cause.message}`, { cause })
-      : cause;
+    if (!(cause instanceof RequestError) || cause.refused || cause.message.endsWith("no leader")) throw cause;
+    unanswered.add(attempt);
+    throw new Error(`The change may have been applied. ${cause.message}`, { cause });
   });
-  if (!response.succeeded) throw new ConflictError(response.responses[0].response_range.kvs?.[0]);
+  /** @type {KeyValue | undefined} */
+  const stored = responses.at(-1).response_range.kvs?.[0];
+  const isRetry = unanswered.delete(attempt);
+  if (!succeeded && (stored && valueOf(stored)) !== value) throw new ConflictError(stored, isRetry);
+  return stored && { ...stored, value: btoa(value ?? "") };
 }

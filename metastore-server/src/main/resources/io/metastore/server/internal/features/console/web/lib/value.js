@@ -1,6 +1,6 @@
 // The text, JSON and hex forms of a value.
 /** @import { Bytes } from "./bytes.js" */
-import { decodeUtf8, encodeUtf8, hexPairs, parseHex } from "./bytes.js";
+import { decodeUtf8, encodeUtf8, escapeBytes, hexPairs, parseHex, unescapeBytes } from "./bytes.js";
 
 /** @typedef {{text: string, parse: (edited: string) => Bytes}} Draft An editable form; `parse(text)` is the value. */
 
@@ -71,6 +71,15 @@ export function textDraft(value) {
   /** @param {string} edited */
   const parse = (edited) => encodeUtf8(bom + edited.replaceAll("\n", lineEnding));
   return parse(text) === value ? { text, parse } : undefined;
+}
+
+/**
+ * Lines in the notation of key names.
+ * @param {Bytes} value
+ * @returns {Draft}
+ */
+export function escapedDraft(value) {
+  return { text: value.split("\n").map(escapeBytes).join("\n"), parse: unescapeBytes };
 }
 
 /**

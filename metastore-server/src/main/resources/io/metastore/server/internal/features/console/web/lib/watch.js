@@ -1,40 +1,121 @@
 /** @import { KeyValue } from "./kv.js" */
-import { post, query } from "./api.js";
-
-/** @typedef {{type?: "DELETE", kv: KeyValue}} WatchEvent */
+import { call, needsLogin, noResponse, post, query, RequestError, sleep } from "./api.js";
+import { claimStreamSlot } from "./stream-slot.js";
 
 /**
- * Yields an empty batch once the watch exists, then batches of events, each with the revision to resume from.
- * It ends only by throwing.
- * @param {{key: string, range_end?: string}} range
- * @param {bigint} start 0 for future changes only
- * @param {AbortSignal} signal
- * @returns {AsyncGenerator<{events: WatchEvent[], resumeAt: bigint}>}
+ * @typedef {{key: string, range_end?: string}} Range
+ * @typedef {{type?: "DELETE", kv: KeyValue}} WatchEvent
+ * @typedef {{first: bigint, last: bigint}} Gap Compacted revisions, whose events are unknown.
+ * @typedef {{state: "Live" | "Waiting" | "Stale", reason?: string, entries?: (WatchEvent | Gap)[]}} Update
+ * @typedef {{next: bigint}} Position The first revision that has not been seen; 0 for the next change.
  */
-export async function* watch(range, start, signal) {
-  await query("session"); // Replaces an expired token before the stream opens.
-  const response = await post("v3/watch", { create_request: { ...range, start_revision: String(start) } }, signal);
-  for await (const line of lines(response)) {
-    const { result, error } = JSON.parse(line);
-    if (error) throw new Error(error.message);
-    if (result.compact_revision) throw new Error(`Revisions before ${result.compact_revision} have been compacted.`);
-    if (result.canceled) throw new Error(result.cancel_reason?.replace(/^rpc error.*desc = /, "") ?? "Watch canceled.");
-    if (result.created) yield { events: [], resumeAt: start || BigInt(result.header.revision) + 1n };
-    if (result.events) yield { events: result.events, resumeAt: BigInt(result.events.at(-1).kv.mod_revision) + 1n };
+
+/** The member sends a heartbeat every second. */
+const SILENCE_MILLIS = 5000;
+const RECONNECT_MILLIS = 1000;
+const TOO_MANY_REQUESTS = 429;
+
+/** @type {Update} */
+const NO_LEADER = { state: "Stale", reason: "The member has no leader." };
+
+/**
+ * Watches across lost connections and logins until the signal is aborted. Throws if the watch is refused.
+ * @param {Range} range
+ * @param {Position} position advances with each update
+ * @param {AbortSignal} signal
+ * @returns {AsyncGenerator<Update>}
+ */
+export async function* watch(range, position, signal) {
+  while (!signal.aborted) {
+    try {
+      // Also replaces an expired token before the stream opens.
+      const { hasLeader } = await call("api/session", {}, SILENCE_MILLIS);
+      yield* connect(range, position, hasLeader, signal);
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof RequestError)) throw error;
+      if (error.refused && error.status !== TOO_MANY_REQUESTS && !needsLogin(error)) throw error;
+      yield { state: "Stale", reason: error.message };
+    }
+    await sleep(RECONNECT_MILLIS);
   }
-  throw new Error("The connection to the member was lost.");
 }
 
-/** @param {Response} response */
-async function* lines(response) {
-  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-  let partial = "";
-  for (;;) {
-    const chunk = await reader?.read().catch(() => undefined);
-    if (!chunk || chunk.done) return;
-    const parts = chunk.value.split("\n");
-    parts[0] = partial + parts[0];
-    partial = parts.pop() ?? "";
-    yield* parts.filter(Boolean); // Empty lines are heartbeats.
+/**
+ * Follows one stream. Without a leader or a stream slot, it returns once it has caught up.
+ * @param {Range} range
+ * @param {Position} position
+ * @param {boolean} hasLeader
+ * @param {AbortSignal} signal
+ * @returns {AsyncGenerator<Update>}
+ */
+async function* connect(range, position, hasLeader, signal) {
+  const request = { create_request: { ...range, start_revision: String(position.next), progress_notify: true } };
+  /** @type {Update} */
+  const connected = hasLeader ? { state: "Live" } : NO_LEADER;
+  /** @type {bigint | undefined} */
+  let createdAt;
+  for await (const line of lines(request, hasLeader ? { "Grpc-Metadata-hasleader": "true" } : {}, signal)) {
+    if (signal.aborted) return;
+    const { result, error } = JSON.parse(line || "{}"); // An empty line is a heartbeat.
+    if (error) throw new RequestError(error.message);
+    if (result?.compact_revision) {
+      const gap = { first: position.next, last: BigInt(result.compact_revision) - 1n };
+      position.next = gap.last + 1n;
+      return yield { ...connected, entries: [gap] };
+    }
+    if (result?.canceled) await throwCancellation(result.cancel_reason);
+    if (result?.created) {
+      createdAt = BigInt(result.header.revision);
+      position.next ||= createdAt + 1n;
+      const reason = `The member is at revision ${createdAt}, and the watch continues at ${position.next}.`;
+      yield position.next > createdAt + 1n ? { state: "Waiting", reason } : connected;
+    } else if (result) {
+      // A response without events is a progress notification.
+      position.next = BigInt(result.events?.at(-1).kv.mod_revision ?? result.header.revision) + 1n;
+      yield { ...connected, entries: result.events };
+    }
+    const mayStay = hasLeader && claimStreamSlot();
+    if (!mayStay && createdAt !== undefined && position.next > createdAt) return;
+  }
+}
+
+/** @param {string} reason */
+async function throwCancellation(reason = "Watch canceled.") {
+  const message = reason.replace(/^rpc error.*desc = /, "");
+  if (needsLogin(message)) throw new RequestError(message);
+  await query("session"); // A deleted user's watch is denied, but the user needs a login.
+  throw new Error(message);
+}
+
+/**
+ * The lines of a watch response. It ends only by throwing.
+ * @param {object} request
+ * @param {Record<string, string>} headers
+ * @param {AbortSignal} signal
+ */
+async function* lines(request, headers, signal) {
+  const connection = new AbortController();
+  /** @type {<T>(pending: Promise<T>) => Promise<T>} */
+  const unlessSilent = (pending) => {
+    const timer = setTimeout(() => connection.abort(), SILENCE_MILLIS);
+    return pending.finally(() => clearTimeout(timer));
+  };
+  try {
+    const response = await unlessSilent(
+      post("v3/watch", request, AbortSignal.any([signal, connection.signal]), headers),
+    );
+    const reader = (response.body ?? noResponse()).pipeThrough(new TextDecoderStream()).getReader();
+    let partial = "";
+    for (;;) {
+      const chunk = await unlessSilent(reader.read()).catch(noResponse);
+      if (chunk.done) throw new RequestError("The connection to the member was lost.");
+      const parts = chunk.value.split("\n");
+      parts[0] = partial + parts[0];
+      partial = parts.pop() ?? "";
+      yield* parts;
+    }
+  } finally {
+    connection.abort();
   }
 }

@@ -31,7 +31,7 @@ export function overviewPage(signal) {
       { time: now, totals: overview.requests },
     ];
     return stack(
-      ...overview.alarms.map(({ type, member }) => errorNotice(`Alarm ${type} on member ${nameOf(member, overview)}`)),
+      stack(...problems(overview).map((problem) => errorNotice(problem))),
       h(
         "div",
         { class: "columns stats" },
@@ -40,15 +40,16 @@ export function overviewPage(signal) {
         storageStat(overview),
         backupStat(overview),
       ),
-      charts(readings, now),
       card(
         "Members",
         table(
           ["Name", "Role", "Leader priority", "ID", "Client URLs", "Release", "Lag (entries)", "Backup age"],
           overview.members.map((member) => memberRow(member, overview)),
+          "unbroken",
         ),
         muted(`The cluster uses feature level ${overview.featureLevel}.`),
       ),
+      charts(readings, now),
     );
   });
 }
@@ -56,13 +57,24 @@ export function overviewPage(signal) {
 /** @type {(id: string, overview: Overview) => string} */
 const nameOf = (id, { members }) => members.find((member) => member.id === id)?.name || hexId(id);
 
+/** @param {Overview} overview */
+function problems(overview) {
+  return [
+    ...(overview.leader === "0" ? ["This member has no leader. Writes fail, and reads may be stale."] : []),
+    ...overview.members
+      .filter(({ lag }) => lag === undefined)
+      .map(({ id, name }) => (name ? `Member ${name} is not responding.` : `Member ${hexId(id)} has not started.`)),
+    ...overview.alarms.map(({ type, member }) => `Alarm ${type} on member ${nameOf(member, overview)}`),
+  ];
+}
+
 /** @type {(title: string, value: Child, note: string, ...extras: Child[]) => HTMLElement} */
 const stat = (title, value, note, ...extras) => card(title, h("strong", {}, value), muted(note), ...extras);
 
 /** @param {Overview} overview */
 function leaderStat(overview) {
   const name = overview.leader === "0" ? h("span", { class: "bad" }, "No leader") : nameOf(overview.leader, overview);
-  return stat("Leader", name, `Term ${overview.term}${overview.alarms.length ? "" : " · no alarms"}`);
+  return stat("Leader", name, `Term ${overview.term}${problems(overview).length ? "" : " · no alarms"}`);
 }
 
 /** @param {Overview} overview */
@@ -111,14 +123,15 @@ function charts(readings, now) {
  */
 function memberRow(member, { self, leader }) {
   const { id, name, clientUrls, learner, leaderPriority, lag, backupAgeSeconds, featureLevel, commit } = member;
+  const role = id === leader ? badge("Leader", "good") : badge(learner ? "Learner" : "Follower");
   return [
     row(name || "(not started)", id === self ? muted("(this member)") : ""),
-    id === leader ? badge("Leader", "good") : badge(learner ? "Learner" : "Follower"),
+    lag === undefined ? badge("No response", "bad") : role,
     leaderPriority === undefined ? "–" : String(leaderPriority),
     code(hexId(id)),
     code(clientUrls.join("\n")),
     featureLevel === undefined ? "–" : row(`Level ${featureLevel}`, commit ? code(commit) : ""),
-    lag === undefined ? badge("No response", "bad") : count(lag),
+    lag === undefined ? "–" : count(lag),
     backupAgeSeconds === undefined ? "–" : duration(backupAgeSeconds),
   ];
 }

@@ -1,10 +1,11 @@
+/** @import { Session } from "../lib/api.js" */
 /** @import { Child } from "../ui/dom.js" */
 import { keyLink } from "../keys/link.js";
 import { query } from "../lib/api.js";
 import { escapeBytes } from "../lib/bytes.js";
 import { approximate, count, duration } from "../lib/format.js";
 import { card, code, h, muted, stack, table } from "../ui/dom.js";
-import { load, placeholder, poll } from "../ui/states.js";
+import { placeholder, poll } from "../ui/states.js";
 
 /**
  * @typedef {{about: string}} Requests
@@ -15,13 +16,14 @@ import { load, placeholder, poll } from "../ui/states.js";
 
 const REFRESH_MILLIS = 3000;
 
-/** @param {AbortSignal} signal */
-export function trafficPage(signal) {
-  return load(async () => {
-    const { admin } = await query("session");
-    if (!admin) return card("", placeholder("Hot keys and clients require the root role."));
-    return poll(signal, REFRESH_MILLIS, async () => report(await query("traffic")));
-  });
+/**
+ * @param {AbortSignal} signal
+ * @param {URLSearchParams} parameters
+ * @param {Session} session
+ */
+export function trafficPage(signal, parameters, { admin }) {
+  if (!admin) return card("", placeholder("Hot keys and clients require the root role."));
+  return poll(signal, REFRESH_MILLIS, async () => report(await query("traffic")));
 }
 
 /** @param {Traffic} traffic */

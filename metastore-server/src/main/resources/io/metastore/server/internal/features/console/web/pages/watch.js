@@ -1,44 +1,86 @@
-/** @import { WatchEvent } from "../lib/watch.js" */
-import { keyLink } from "../keys/link.js";
-import { recognize } from "../kubernetes/stored.js";
-import { objectSummary } from "../kubernetes/views.js";
-import { escapeBytes, prefixRange, unescapeBytes } from "../lib/bytes.js";
-import { count } from "../lib/format.js";
-import { valueOf } from "../lib/kv.js";
-import { watch } from "../lib/watch.js";
-import { badge, button, card, choices, code, field, h, muted, row, spread, stack, table, tableRow } from "../ui/dom.js";
-import { errorNotice, form, placeholder } from "../ui/states.js";
+import { prefixRange, unescapeBytes } from "../lib/bytes.js";
+import { card, choices, field, h, stack } from "../ui/dom.js";
+import { form, placeholder } from "../ui/states.js";
+import { EventLog } from "../watch/event-log.js";
 
-const MAX_ROWS = 200;
-const PREVIEW_BYTES = 120;
+/** @typedef {{query: string, log: EventLog, scroll: number}} Watch */
+
+/**
+ * The latest watch. It outlives its page, and resumes when the user comes back.
+ * @type {Watch | undefined}
+ */
+let latest;
+
+export function forgetWatch() {
+  latest = undefined;
+}
+
+/**
+ * @param {URLSearchParams} query
+ * @param {bigint} first
+ */
+function readAgain(query, first) {
+  forgetWatch();
+  history.replaceState(null, "", "#watch"); // so that the URL changes
+  location.replace(`#watch?${new URLSearchParams({ ...Object.fromEntries(query), from: String(first) })}`);
+}
 
 /**
  * @param {AbortSignal} signal
- * @param {URLSearchParams} parameters
+ * @param {URLSearchParams} requested `key` or `prefix`, and optionally `from`
  */
-export function watchPage(signal, parameters) {
-  const key = h("input", { value: parameters.get("key") ?? "", placeholder: "All keys", size: 32 });
+export function watchPage(signal, requested) {
+  const parameters = requested.size ? requested : new URLSearchParams(latest?.query);
+  const name = parameters.get("key") ?? parameters.get("prefix");
+  const key = h("input", { value: name ?? "", placeholder: "All keys", size: 32 });
   const revision = h("input", { pattern: "[0-9]{1,18}", inputmode: "numeric", placeholder: "Now", size: 12 });
+  revision.value = parameters.get("from") ?? "";
   const output = card("", placeholder("Start a watch to see changes as they happen."));
   let byPrefix = true;
   let running = new AbortController();
-  const scope = choices(["Prefix", "Exact key"], key.value ? "Exact key" : "Prefix", (choice) => {
+  const scope = choices(["Prefix", "Exact key"], parameters.has("key") ? "Exact key" : "Prefix", (choice) => {
     byPrefix = choice === "Prefix";
   });
 
-  function start() {
-    const bytes = unescapeBytes(key.value);
-    const range = byPrefix || !bytes ? prefixRange(bytes) : { key: btoa(bytes) };
+  /** @param {Watch} watch */
+  function show(watch) {
+    latest = watch;
+    history.replaceState(null, "", `#watch?${watch.query}`);
     running.abort();
     running = new AbortController();
-    output.replaceChildren(eventLog(range, BigInt(revision.value), AbortSignal.any([signal, running.signal])));
+    output.replaceChildren(watch.log.element);
+    watch.log.follow(AbortSignal.any([signal, running.signal]));
   }
 
-  if (key.value) start();
+  function start(first = 0n) {
+    const bytes = unescapeBytes(key.value);
+    const range = byPrefix || !bytes ? prefixRange(bytes) : { key: btoa(bytes) };
+    const from = BigInt(revision.value);
+    const query = new URLSearchParams({ [byPrefix ? "prefix" : "key"]: key.value });
+    if (from) query.set("from", String(from));
+    const log = new EventLog(range, from || first, {
+      keepsAll: from > 0,
+      // A reload reads the same events again.
+      onStart: (first) => history.replaceState({ first }, ""),
+      readAgain: (first) => readAgain(query, first),
+    });
+    show({ query: String(query), log, scroll: 0 });
+  }
+
+  /** @param {Watch} watch */
+  function resume(watch) {
+    const { scroll } = watch;
+    show(watch);
+    requestAnimationFrame(() => scrollTo(0, scroll));
+  }
+
+  addEventListener("scroll", () => latest && (latest.scroll = scrollY), { signal });
+  if (latest?.query === String(parameters)) resume(latest);
+  else if (name !== null) start(history.state?.first);
   return stack(
     form(
       "row",
-      start,
+      () => start(),
       field("Key", key),
       scope,
       field("From revision", revision),
@@ -46,66 +88,4 @@ export function watchPage(signal, parameters) {
     ),
     output,
   );
-}
-
-/**
- * After a pause or an error, the log resumes at the first revision that it has not seen.
- * @param {{key: string, range_end?: string}} range
- * @param {bigint} revision
- * @param {AbortSignal} signal
- */
-function eventLog(range, revision, signal) {
-  const log = table(["Revision", "Event", "Key", "Value"], []);
-  const [body] = log.tBodies;
-  const state = h("span", { role: "status" });
-  const summary = muted("No events yet");
-  const problem = h("div");
-  const toggle = button("Pause", () => (stream.signal.aborted ? follow() : stream.abort()));
-  let stream = new AbortController();
-  let total = 0;
-
-  /** @param {WatchEvent[]} events */
-  function append(events) {
-    total += events.length;
-    body.prepend(...events.slice(-MAX_ROWS).reverse().map(eventRow));
-    while (body.rows.length > MAX_ROWS) body.deleteRow(-1);
-    summary.textContent = `${count(total)} received${total > MAX_ROWS ? `, latest ${MAX_ROWS} shown` : ""}`;
-  }
-
-  async function follow() {
-    const current = (stream = new AbortController());
-    current.signal.addEventListener("abort", () => {
-      state.replaceChildren(badge("Stopped", "warn"));
-      toggle.textContent = "Resume";
-    });
-    toggle.textContent = "Pause";
-    problem.replaceChildren();
-    state.replaceChildren(badge("Connecting…"));
-    try {
-      for await (const { events, resumeAt } of watch(range, revision, AbortSignal.any([signal, current.signal]))) {
-        revision = resumeAt;
-        if (events.length) append(events);
-        else state.replaceChildren(badge("Live", "good"));
-      }
-    } catch (error) {
-      if (!current.signal.aborted) problem.replaceChildren(errorNotice(error));
-      current.abort();
-    }
-  }
-
-  follow();
-  return stack(spread(row(state, summary), toggle), problem, log);
-}
-
-/** @param {WatchEvent} event */
-function eventRow({ type, kv }) {
-  const value = valueOf(kv);
-  const stored = recognize(value);
-  const preview = escapeBytes(value.slice(0, PREVIEW_BYTES)) + (value.length > PREVIEW_BYTES ? "…" : "");
-  return tableRow([
-    kv.mod_revision,
-    type ? badge("Delete", "bad") : badge("Put", "accent"),
-    keyLink(atob(kv.key)),
-    stored ? objectSummary(stored, value) : code(preview),
-  ]);
 }

@@ -3,26 +3,103 @@ import { button, h, row, stack } from "./dom.js";
 import { form } from "./states.js";
 
 /**
- * Opens a modal form, which closes once `submit` succeeds, unless that returns false.
- * @param {{title: string, action: Child, submit: () => Promise<boolean | void>, done?: () => void}} options
+ * @typedef {object} Options
+ * @property {string} title
+ * @property {Child} action
+ * @property {() => Promise<boolean | void>} submit returns false to keep the dialog open
+ * @property {() => boolean} [hasDraft] whether closing would discard the user's input
+ * @property {boolean} [outlivesPage]
+ */
+
+/** @type {Map<HTMLDialogElement, Options & {hiddenFor?: string}>} */
+const dialogs = new Map();
+
+addEventListener("beforeunload", (event) => {
+  if (Array.from(dialogs.values()).some(({ hasDraft }) => hasDraft?.())) event.preventDefault();
+});
+
+/**
+ * Opens a modal form, which closes once it is submitted successfully.
+ * @param {Options} options
  * @param {Child[]} children
  */
-export function openDialog({ title, action, submit, done }, ...children) {
+export function openDialog(options, ...children) {
+  const { title, action, submit } = options;
   const dialog = h("dialog", { "aria-label": title });
   async function finish() {
-    if ((await submit()) === false) return;
-    dialog.close("done");
-    done?.();
+    if ((await submit()) !== false) dialog.close("done");
+  }
+  /** @param {Event} event */
+  function dismiss(event) {
+    event.preventDefault();
+    requestClose(dialog);
   }
   const actions = row(
-    button("Cancel", () => dialog.close()),
+    button("Cancel", () => requestClose(dialog)),
     h("button", { class: "primary" }, action),
   );
   dialog.append(stack(h("h2", {}, title), form("stack", finish, ...children, actions)));
-  dialog.addEventListener("close", () => dialog.remove());
+  dialog.addEventListener("close", () => forget(dialog));
+  dialog.addEventListener("cancel", dismiss);
+  // A browser lets a page prevent only the first of two cancel events in a row.
+  dialog.addEventListener("keydown", (event) => event.key === "Escape" && !event.isComposing && dismiss(event));
   // The second half of a double click must not confirm what the first half brought up.
   dialog.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
+  dialogs.set(dialog, { ...options });
+  show(dialog);
+  return dialog;
+}
+
+/** Closes the dialogs of the page that the user is leaving. Returns false if the user keeps a draft. */
+export function closePageDialogs() {
+  return Array.from(dialogs).every(
+    ([dialog, { outlivesPage }]) => outlivesPage || !dialog.isConnected || requestClose(dialog),
+  );
+}
+
+/**
+ * Closes all dialogs, but only hides those with a draft.
+ * @param {string} user who may see the drafts again
+ */
+export function hideDrafts(user) {
+  for (const [dialog, options] of dialogs) {
+    if (options.hasDraft?.()) {
+      options.hiddenFor ??= user;
+      dialog.remove();
+    } else {
+      dialog.close();
+    }
+  }
+}
+
+/**
+ * Shows this user's hidden drafts.
+ * @param {string} user
+ */
+export function showDrafts(user) {
+  for (const [dialog, options] of dialogs) {
+    if (options.hiddenFor !== user) continue;
+    options.hiddenFor = undefined;
+    dialog.removeAttribute("open");
+    show(dialog);
+  }
+}
+
+/** @param {HTMLDialogElement} dialog */
+function show(dialog) {
   document.body.append(dialog);
   dialog.showModal();
-  return dialog;
+}
+
+/** @param {HTMLDialogElement} dialog */
+function forget(dialog) {
+  dialogs.delete(dialog);
+  dialog.remove();
+}
+
+/** @param {HTMLDialogElement} dialog */
+function requestClose(dialog) {
+  if (dialogs.get(dialog)?.hasDraft?.() && !confirm("Discard your changes?")) return false;
+  dialog.close();
+  return true;
 }

@@ -1,4 +1,5 @@
 // Element builders. Strings always become text nodes; the console parses no markup.
+import { encodeUtf8, escapeBytes, splitAtInvisible } from "../lib/bytes.js";
 
 /** @typedef {Node | string} Child */
 /** @typedef {Record<string, string | number | boolean>} Attributes */
@@ -27,8 +28,22 @@ function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== false) element.setAttribute(name, String(value));
   }
-  element.append(...children);
+  element.append(...children.map((child) => (typeof child === "string" ? visibleText(child) : child)));
   return element;
+}
+
+/**
+ * Shows invisible characters as marked escapes. They could otherwise hide or reorder text.
+ * @param {string} text
+ */
+export function visibleText(text) {
+  const parts = splitAtInvisible(text);
+  if (parts.length === 1) return text;
+  const fragment = new DocumentFragment();
+  parts.forEach((part, i) =>
+    fragment.append(i % 2 ? h("mark", { title: "Invisible characters" }, escapeBytes(encodeUtf8(part))) : part),
+  );
+  return fragment;
 }
 
 /** @param {Child[]} children */
@@ -91,7 +106,7 @@ export const tableRow = (cells) => h("tr", {}, ...cells.map((cell) => h("td", {}
  * @param {string[]} columns
  * @param {Child[][]} rows
  */
-export function table(columns, rows) {
+export function table(columns, rows, className = "") {
   const header = h("tr", {}, ...columns.map((column) => h("th", { scope: "col" }, column)));
-  return h("table", {}, h("thead", {}, header), h("tbody", {}, ...rows.map(tableRow)));
+  return h("table", { class: className }, h("thead", {}, header), h("tbody", {}, ...rows.map(tableRow)));
 }

@@ -22,7 +22,7 @@ export function pager(render) {
       next || cursors.length
         ? row(
             button("Previous", () => go(cursors.slice(0, -1)), { disabled: !cursors.length }),
-            button("Next", () => next && go([...cursors, next]), { disabled: !next }),
+            button("Next", () => next && go([...cursors, next]), { disabled: !next, value: next ?? "" }),
           )
         : stack();
     container.replaceChildren(render(cursors.at(-1), controls, page.signal));

@@ -1,6 +1,9 @@
 // Empty, loading and error states.
 /** @import { Child } from "./dom.js" */
 import { button, h, stack } from "./dom.js";
+import { patch } from "./patch.js";
+
+const STALE_MILLIS = 5000;
 
 /** @param {Child[]} message */
 export const placeholder = (...message) => h("p", { class: "placeholder", role: "status" }, ...message);
@@ -13,6 +16,10 @@ export function errorNotice(error, ...extras) {
   const message = error instanceof Error ? error.message : String(error);
   return h("div", { class: "notice bad row spread", role: "alert" }, h("span", {}, message), ...extras);
 }
+
+/** @type {(message: string, ...extras: Child[]) => HTMLElement} */
+export const warning = (message, ...extras) =>
+  h("div", { class: "notice warn row spread" }, h("span", {}, message), ...extras);
 
 /**
  * Shows a loading state, then the content or an error with a retry button.
@@ -29,7 +36,19 @@ export function load(render) {
 }
 
 /**
- * Renders repeatedly while the tab is visible. After an error the last content stays, marked as stale.
+ * Runs a task now and after each interval, while the tab is visible.
+ * @param {AbortSignal} signal
+ * @param {number} intervalMillis
+ * @param {() => Promise<void>} task
+ */
+export async function repeat(signal, intervalMillis, task) {
+  if (signal.aborted) return;
+  if (!document.hidden) await task();
+  setTimeout(() => repeat(signal, intervalMillis, task), intervalMillis);
+}
+
+/**
+ * Renders repeatedly. After an error or a long wait the last content stays, marked as stale.
  * @param {AbortSignal} signal
  * @param {number} intervalMillis
  * @param {() => Promise<HTMLElement>} render
@@ -37,33 +56,19 @@ export function load(render) {
 export function poll(signal, intervalMillis, render) {
   const problem = h("div");
   const content = h("div", {}, placeholder("Loading…"));
-  async function update() {
-    if (signal.aborted) return;
+  /** @param {unknown} error */
+  const markStale = (error) => patch(problem, h("div", {}, errorNotice(error, "This page is out of date. Retrying…")));
+  repeat(signal, intervalMillis, async () => {
+    const timer = setTimeout(markStale, STALE_MILLIS, "The member is not responding.");
     try {
-      if (!document.hidden) replaceKeepingFocus(content, await render());
+      patch(content, h("div", {}, await render()));
       problem.replaceChildren();
     } catch (error) {
-      problem.replaceChildren(errorNotice(error, "This page is out of date. Retrying…"));
+      markStale(error);
     }
-    setTimeout(update, intervalMillis);
-  }
-  update();
+    clearTimeout(timer);
+  });
   return stack(problem, content);
-}
-
-/**
- * Moves the keyboard focus to the identical control in the new content.
- * @param {HTMLElement} container
- * @param {HTMLElement} content
- */
-function replaceKeepingFocus(container, content) {
-  /** @returns {HTMLElement[]} */
-  const controls = () => Array.from(container.querySelectorAll("a, button"));
-  const focused = controls().find((control) => control === document.activeElement) ?? null;
-  const twins = () => controls().filter((control) => control.isEqualNode(focused));
-  const index = twins().findIndex((control) => control === focused);
-  container.replaceChildren(content);
-  twins()[index]?.focus({ preventScroll: true });
 }
 
 /**
@@ -84,6 +89,7 @@ export function form(layout, submit, ...children) {
       await submit();
     } catch (error) {
       problem.replaceChildren(errorNotice(error));
+      problem.scrollIntoView({ block: "nearest" });
     }
     element.ariaBusy = null;
   });

@@ -1,6 +1,6 @@
 // Views of long text.
 import { diffLines } from "../lib/diff.js";
-import { button, choices, h, muted, stack } from "./dom.js";
+import { button, choices, h, muted, stack, visibleText } from "./dom.js";
 
 /** Laying out megabytes of text takes seconds. */
 const PREVIEW_CHARACTERS = 100_000;
@@ -19,11 +19,11 @@ export function formatPicker(formats, initial = Object.keys(formats)[0]) {
  * @param {string} text
  */
 function show(content, text) {
-  content.replaceChildren(text.slice(0, PREVIEW_CHARACTERS));
+  content.replaceChildren(visibleText(text.slice(0, PREVIEW_CHARACTERS).replace(/\p{Cs}$/u, "")));
   if (text.length > PREVIEW_CHARACTERS)
     content.append(
       "…\n",
-      button("Show all", () => content.replaceChildren(text)),
+      button("Show all", () => content.replaceChildren(visibleText(text))),
     );
 }
 

@@ -1,0 +1,111 @@
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { answer, click, expectNoText, expectText, fill, open, screenshot, submit } from "./support/browser.js";
+import { base64, Member } from "./support/member.js";
+import { startNginx } from "./support/nginx.js";
+
+const member = await Member.create();
+before(() => member.start(["--enable-console"]));
+after(() => member.destroy());
+
+const assertStored = async (key, value) => assert.equal((await member.get(key)).value, base64(value));
+const draftOf = (page) => page.getByLabel("Value", { exact: true }).inputValue();
+
+async function edit(t, key, draft, site = member) {
+  await member.put(key, "original");
+  const page = await open(t, site, "leases");
+  await page.goto(page.url().replace("leases", `keys?key=${key}`));
+  await click(page, "Edit");
+  await fill(page, "Value", draft);
+  return page;
+}
+
+/** Lets the next write reach the member, but not its response the page. */
+const loseResponse = (page) =>
+  page.route("**/v3/kv/txn", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+
+test("Cancel, Escape, a reload and Back ask before they discard a draft", async (t) => {
+  const page = await edit(t, "asked", "draft");
+  const url = page.url();
+  const escape = () => page.keyboard.press("Escape");
+  const back = () => page.evaluate("history.back()");
+  for (const leave of [() => click(page, "Cancel"), escape, escape, () => page.evaluate("location.reload()"), back]) {
+    await answer(page, false, leave);
+    assert.equal(await draftOf(page), "draft");
+  }
+  await page.waitForURL(url);
+  await answer(page, true, back);
+  await expectText(page, "No leases to show");
+  await expectNoText(page, "Edit key");
+});
+
+test("an unchanged editor closes without a question", async (t) => {
+  const page = await edit(t, "unchanged", "original");
+  await click(page.getByRole("dialog"), "Hex");
+  await submit(page, "Cancel"); // Playwright answers a question with No.
+  await click(page, "Edit");
+  await page.goBack();
+  await expectNoText(page, "Edit key");
+});
+
+test("text that is typed during a slow save stays in the editor", async (t) => {
+  const page = await edit(t, "slow", "sent");
+  await member.frozen(async () => {
+    await click(page, "Save");
+    await fill(page, "Value", "sent, and more");
+  });
+  await expectText(page, "without what you have typed since");
+  await assertStored("slow", "sent");
+  await submit(page, "Save");
+  await assertStored("slow", "sent, and more");
+});
+
+test("repeating a save or a deletion whose response was lost succeeds", async (t) => {
+  const page = await edit(t, "lost", "mine");
+  await loseResponse(page);
+  await click(page, "Save");
+  await expectText(page, "The change may have been applied");
+  await screenshot(page, "lost-response");
+  await submit(page, "Save");
+  await expectText(page, "Version 2, compared with version 1");
+
+  await click(page, "Delete");
+  await loseResponse(page);
+  await click(page.getByRole("dialog"), "Delete");
+  await expectText(page, "The change may have been applied");
+  await submit(page, "Delete");
+});
+
+test("a conflict after a lost response does not deny the earlier attempt", async (t) => {
+  const page = await edit(t, "overtaken", "mine");
+  await loseResponse(page);
+  await click(page, "Save");
+  await expectText(page, "The change may have been applied");
+  await member.put("overtaken", "theirs");
+  await click(page, "Save");
+  await expectText(page, "Your earlier attempt may have been applied");
+  await assertStored("overtaken", "theirs");
+});
+
+test("nginx with the manual's configuration carries a watch and a large value, and its 504 is no refusal", async (t) => {
+  const proxy = await startNginx(t, member);
+  const watching = await open(t, proxy, "watch?key=proxied");
+  await expectText(watching, "Live");
+  const page = await edit(t, "proxied", "late", proxy);
+  await member.frozen(async () => {
+    await click(page, "Save");
+    await expectText(page, "The change may have been applied. HTTP status 504");
+  });
+  await submit(page, "Save");
+  await expectText(watching, "late");
+
+  // In base64, this exceeds nginx's default limit of 1 MiB.
+  const large = `${"x".repeat(99)}\n`.repeat(8000);
+  const revision = await member.put("large", large);
+  await member.delete("large");
+  await page.goto(page.url().replace("proxied", "large"));
+  await click(page, `Rev ${revision}`);
+  await click(page, "Restore this version");
+  await submit(page, "Restore");
+  await assertStored("large", large);
+});

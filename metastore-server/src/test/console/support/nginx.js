@@ -1,0 +1,29 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { eventually, freePort } from "./member.js";
+
+const MANUAL = join(import.meta.dirname, "../../../../../docs/operations/console.md");
+
+/** Runs nginx with the manual's configuration until the test ends. Its timeout is short, so that a test can reach it. */
+export async function startNginx(t, member) {
+  const port = await freePort();
+  const location = /```nginx\n(.*?)```/s.exec(readFileSync(MANUAL, "utf8"))[1];
+  const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path nginx-${name};`);
+  writeFileSync(
+    join(member.directory, "nginx.conf"),
+    `daemon off; master_process off; pid nginx.pid; events {}
+     http {
+       access_log off; proxy_read_timeout 3s; ${paths.join(" ")}
+       server { listen 127.0.0.1:${port}; ${location.replace("http://127.0.0.1:2379", member.url)} }
+     }`,
+  );
+  const env = { PATH: `${process.env.PATH}:/usr/sbin` };
+  const nginx = spawn("nginx", ["-p", member.directory, "-c", "nginx.conf", "-e", "nginx.log"], { env });
+  const exited = once(nginx, "exit");
+  t.after(() => nginx.kill("SIGKILL") && exited);
+  const url = `http://127.0.0.1:${port}`;
+  await eventually(() => fetch(url));
+  return { url };
+}

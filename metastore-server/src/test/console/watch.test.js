@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { click, expectText, fill, open, screenshot } from "./support/browser.js";
+import { Member } from "./support/member.js";
+
+const FLAGS = ["--enable-console", "--max-txn-ops=6000"];
+const member = await Member.create();
+before(() => member.start(FLAGS));
+after(() => member.destroy());
+
+async function watchPrefix(t, prefix) {
+  const page = await open(t, member, "watch");
+  await fill(page, "Key", prefix);
+  await click(page, "Start");
+  await expectText(page, "Live");
+  return page;
+}
+
+const numbered = (prefix, length) => Array.from({ length }, (_, i) => `${prefix}${i}`);
+const shownKeys = (page) => page.locator("td a").allTextContents();
+
+async function compactPastOtherWrites() {
+  await member.put("/elsewhere", "");
+  const revision = await member.put("/elsewhere", "");
+  await member.call("kv/compaction", { revision });
+  return revision;
+}
+
+test("a pause holds the view, and a compaction takes none of its events", async (t) => {
+  const page = await watchPrefix(t, "/services/");
+  await member.put("/services/api", '{"healthy":true}');
+  await expectText(page, "1 received");
+  await compactPastOtherWrites();
+  await click(page, "Pause");
+  await member.delete("/services/api");
+  await member.put("/services/search", '{"healthy":false}');
+  await expectText(page, "2 since the pause");
+  await compactPastOtherWrites();
+  assert.deepEqual(await shownKeys(page), ["/services/api"]);
+  await click(page, "Resume");
+  assert.deepEqual(await page.locator("td .badge").allTextContents(), ["Put", "Delete", "Put"]);
+  await screenshot(page, "watch");
+});
+
+test("Back returns to the log, which has advanced by progress notifications", async (t) => {
+  const page = await open(t, member, "watch");
+  // Notes the latest revision that the page has read.
+  await page.evaluate(`{
+    const parse = JSON.parse;
+    JSON.parse = (text) => ((window.seen = parse(text).result?.header.revision ?? window.seen), parse(text));
+  }`);
+  await fill(page, "Key", "/quiet/");
+  await click(page, "Start");
+  await expectText(page, "Live");
+  await member.put("/quiet/first", "");
+  const revision = await compactPastOtherWrites();
+  await page.waitForFunction((expected) => globalThis.seen === expected, revision);
+  await page.getByRole("link", { name: "/quiet/first" }).click();
+  await expectText(page, "Mod revision");
+  await member.put("/quiet/second", "");
+  await page.goBack();
+  await expectText(page, "2 received");
+  assert.deepEqual(await shownKeys(page), ["/quiet/second", "/quiet/first"]);
+  assert.equal(await page.getByText(/gap/i).count(), 0);
+});
+
+test("compacted revisions appear as a gap, and the watch goes on", async (t) => {
+  const revision = await compactPastOtherWrites();
+  await member.put("/gap/after", "");
+  const page = await open(t, member, "watch?prefix=/gap/&from=1");
+  await expectText(page, `Gap: revisions 1 to ${revision - 1} have been compacted`);
+  await expectText(page, "/gap/after");
+  await screenshot(page, "gap");
+});
+
+test("all events of a pause can be read, also after a reload", async (t) => {
+  const page = await watchPrefix(t, "/many/");
+  await click(page, "Pause");
+  const keys = numbered("/many/", 250);
+  await member.putAll(keys);
+  await click(page, "Resume");
+  await page.reload();
+  await expectText(page, "250 received");
+  const newest = await shownKeys(page);
+  await click(page, "Older");
+  assert.deepEqual([...newest, ...(await shownKeys(page))].reverse(), keys);
+});
+
+test("a full log offers its dropped events again, and then waits for the user", async (t) => {
+  const page = await watchPrefix(t, "/flood/");
+  for (const batch of ["a", "b"]) await member.putAll(numbered(`/flood/${batch}`, 5001));
+  await expectText(page, "The oldest 2 events are no longer in the log");
+  await page.getByRole("button", { name: "Read again" }).click();
+  await expectText(page, "The log is full");
+  await member.put("/flood/last", "");
+  await click(page, "Clear and continue");
+  await expectText(page, "10,003 received");
+  assert.deepEqual(await shownKeys(page), ["/flood/last"]);
+});
+
+test("seven tabs watch over HTTP/1.1 while another shows a healthy member", async (t) => {
+  const tabs = [];
+  for (let i = 0; i < 7; i++) tabs.push(await watchPrefix(t, "/tabs/"));
+  await expectText(await open(t, member), "no alarms");
+  await member.put("/tabs/news", "");
+  for (const tab of tabs) await expectText(tab, "1 received");
+});
+
+test("a frozen member makes the pages stale, and the watch outlives a restart", async (t) => {
+  const overview = await open(t, member);
+  await expectText(overview, "no alarms");
+  const page = await watchPrefix(t, "/restart/");
+  await member.frozen(async () => {
+    await expectText(page.getByRole("status"), "Stale");
+    await expectText(overview, "The member is not responding");
+    await screenshot(page, "stale");
+    await member.kill();
+  });
+  await member.start(FLAGS);
+  await member.put("/restart/after", "");
+  await expectText(page, "/restart/after");
+  await expectText(page.getByRole("status"), "Live");
+});

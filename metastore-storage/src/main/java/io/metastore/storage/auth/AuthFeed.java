@@ -19,7 +19,7 @@ public final class AuthFeed {
          */
         void changed(AuthState before, AuthState after, boolean skipped);
 
-        /** Reports the logout of one simple token. */
+        /** Reports the logout of one simple token. Unlike {@link #changed}, it is called on any thread. */
         default void tokenEnded(String token) {}
     }
 

@@ -36,7 +36,6 @@ public final class AuthStore {
 
     // Confined to the apply thread. Includes the open batch.
     private AuthState now = AuthState.INITIAL;
-    private boolean batchHasLogout;
 
     // Written by the apply thread, read by all.
     private volatile AuthState published = AuthState.INITIAL;
@@ -106,11 +105,10 @@ public final class AuthStore {
         return null;
     }
 
-    /** Apply thread: ends a token. The state is published again, so that the token's streams notice. */
+    /** Ends a token and its streams on this member. It changes no replicated state, so any thread may call it. */
     public void logOut(String token) {
         listeners.forEach(listener -> listener.tokenEnded(token));
         feed.endToken(token);
-        batchHasLogout = true;
     }
 
     /**
@@ -171,8 +169,7 @@ public final class AuthStore {
      * Apply thread: makes the batch's changes visible after the engine write.
      */
     public void publish() {
-        if (published != now || batchHasLogout) {
-            batchHasLogout = false;
+        if (published != now) {
             published = now;
             listeners.forEach(listener -> listener.published(now));
         }

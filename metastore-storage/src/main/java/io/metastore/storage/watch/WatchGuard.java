@@ -52,6 +52,9 @@ public interface WatchGuard {
         return null;
     }
 
+    /** Sets the task that runs, on any thread, once a logout has ended the stream's token. */
+    default void onLogout(Runnable recheck) {}
+
     /** Called once, when the stream has closed. */
     default void close() {}
 }

@@ -63,7 +63,7 @@ record HttpFrontFactory(
             http = http.with(new Console(
                     sources,
                     access,
-                    new Logouts(access, tokens, replica.proposer()::submit),
+                    new Logouts(replica.state().auth(), tokens, replica.proposer()::submit),
                     gateway,
                     threads.pool("console", 2, CONSOLE_QUEUE),
                     config.http().consoleReadOnly()));

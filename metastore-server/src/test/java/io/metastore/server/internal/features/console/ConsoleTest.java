@@ -4,6 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Stopwatch;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -225,10 +226,44 @@ class ConsoleTest {
                         .setAction(DowngradeRequest.DowngradeAction.ENABLE)
                         .setVersion("level-4")
                         .build());
-        token = new AuthFixture(member.channel()).setUp().enable().token("alice", AuthFixture.ALICE_PASSWORD);
+        AuthFixture auth = new AuthFixture(member.channel()).setUp().enable();
+        token = auth.token("alice", AuthFixture.ALICE_PASSWORD);
+        WatchCall watch = watchKeyA(auth.as(token));
 
         assertThat(post("api/logout", "{}").body()).contains("needs feature level 5");
         assertThat(post("api/session", "{}").status()).isEqualTo(401);
+        assertThat(watch.end().getDescription()).isEqualTo(EtcdError.INVALID_AUTH_TOKEN.text());
+    }
+
+    @Test
+    void inventedTokensAreRateLimitedAndEndNoSession() throws Exception {
+        start();
+        String real = new AuthFixture(member.channel()).setUp().enable().token("alice", AuthFixture.ALICE_PASSWORD);
+        token = "abcdefghijklmnop" + real.substring(real.indexOf('.'));
+        Stopwatch elapsed = Stopwatch.createStarted();
+        long accepted = 0;
+        for (int i = 0; i < 100; i++) {
+            accepted += post("api/logout", "{}").status() == 200 ? 1 : 0;
+        }
+
+        // The limiter saves one permit, and lends another.
+        assertThat(accepted).isBetween(1L, elapsed.elapsed().toSeconds() + 2);
+        token = real;
+        assertThat(post("api/session", "{}").status()).isEqualTo(200);
+        assertThat(query("logout", "{}")).hasToString("{\"ended\":true}");
+    }
+
+    @Test
+    void restrictedUserFindsOnlyReadableDeletedKeys() throws Exception {
+        start();
+        lease(1, "a", "secret/1");
+        var unused = member.deleteAllKeys();
+        token = new AuthFixture(member.channel()).setUp().enable().token("alice", AuthFixture.ALICE_PASSWORD);
+
+        assertThat(query("search-deleted", "{}")).hasToString("{\"keys\":[\"YQ==\"],\"scanned\":1}");
+        assertThat(post("api/key", "{\"key\":\"" + base64("secret/1") + "\",\"revision\":\"3\"}")
+                        .body())
+                .contains("permission denied");
     }
 
     @Test

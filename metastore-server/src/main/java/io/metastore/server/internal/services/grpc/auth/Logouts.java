@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.RateLimiter;
 import io.metastore.api.EtcdError;
 import io.metastore.server.internal.base.auth.SimpleTokens;
 import io.metastore.server.internal.base.auth.Tokens;
+import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import java.util.concurrent.CompletableFuture;
@@ -14,28 +15,28 @@ import org.jspecify.annotations.Nullable;
 
 /** Ends simple tokens, which etcd's API cannot do. Thread-safe; never blocks. */
 public final class Logouts {
-    private final Access access;
+    private final AuthStore store;
     private final Tokens tokens;
     private final Function<Command, CompletableFuture<Outcome>> submit;
 
     /** A token that has idled out here can be valid on other members. Anyone can invent one, so their rate is limited. */
     private final RateLimiter unknownTokens = RateLimiter.create(1);
 
-    public Logouts(Access access, Tokens tokens, Function<Command, CompletableFuture<Outcome>> submit) {
-        this.access = access;
+    public Logouts(AuthStore store, Tokens tokens, Function<Command, CompletableFuture<Outcome>> submit) {
+        this.store = store;
         this.tokens = tokens;
         this.submit = submit;
     }
 
     /**
      * Ends the token in an {@code Authorization} header. Without a quorum, or below the command's feature level, the result
-     * fails and only this member drops the token.
+     * fails and only this member ends the token and its streams.
      *
      * @return false for a JWT, which stays valid until it expires
      */
     public CompletableFuture<Boolean> logOut(@Nullable String authorization) {
         String token = Credentials.ofAuthorization(authorization).token();
-        if (token == null || !access.state().enabled()) {
+        if (token == null || !store.state().enabled()) {
             return completedFuture(true);
         }
         if (!(tokens instanceof SimpleTokens simple)) {
@@ -44,7 +45,7 @@ public final class Logouts {
         if (simple.sessionOf(token) == null && !(SimpleTokens.isWellFormed(token) && unknownTokens.tryAcquire())) {
             return CompletableFuture.failedFuture(EtcdError.INVALID_AUTH_TOKEN.exception());
         }
-        simple.tokenEnded(token);
+        store.logOut(token);
         return submit.apply(new Command.LogOut(token))
                 .thenApply(Outcome::orThrow)
                 .thenApply(applied -> true);

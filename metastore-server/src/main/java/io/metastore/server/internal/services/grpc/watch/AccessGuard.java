@@ -50,6 +50,8 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     // Written under this; false if the lane has taken all changes.
     private volatile boolean pending;
 
+    private volatile Runnable onLogout = () -> {};
+
     private AccessGuard(Access access, Credentials credentials) {
         this.access = access;
         this.feed = access.feed();
@@ -72,6 +74,19 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
     static boolean isRefusal(String reason) {
         return reason.equals(WatchCancelReason.PERMISSION_DENIED.text())
                 || REASONS.values().stream().anyMatch(known -> known.text().equals(reason));
+    }
+
+    @Override
+    public void onLogout(Runnable recheck) {
+        onLogout = recheck;
+    }
+
+    @Override
+    public void tokenEnded(String token) {
+        if (token.equals(credentials.token())) {
+            requireLogin();
+            onLogout.run();
+        }
     }
 
     @Override
@@ -167,13 +182,6 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
         String name = user;
         if (name != null && !(before.enabled() && hasSameRoles(name, before, after))) {
             deny(range -> !after.mayRead(name, range));
-        }
-    }
-
-    @Override
-    public void tokenEnded(String token) {
-        if (token.equals(credentials.token())) {
-            requireLogin();
         }
     }
 

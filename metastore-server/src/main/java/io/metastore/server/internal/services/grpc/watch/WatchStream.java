@@ -114,6 +114,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         if (needsLeader) {
             parts.leader().watch(onLeaderLost);
         }
+        guard.onLogout(this::recheck);
         onLane(() -> {
             if (!closed) {
                 progressInterval = progressEvery;

@@ -5,6 +5,10 @@ import { after, before, test } from "node:test";
 import { click, expectText, open, screenshot } from "./support/browser.js";
 import { PASSWORDS, RECORDING, samples, secret } from "./support/kubernetes.js";
 import { base64, Member } from "./support/member.js";
+import { hasApiServer, record } from "./support/record-kubernetes.js";
+
+// Without kube-apiserver, the tests use an earlier recording.
+const { objects } = hasApiServer ? await record() : JSON.parse(readFileSync(RECORDING));
 
 const member = await Member.create();
 before(() => member.start(["--enable-console", "--console-read-only", `--memory-budget=${256 << 20}`]));
@@ -12,7 +16,6 @@ after(() => member.destroy());
 
 const openKey = (t, key, page = "keys") => open(t, member, `${page}?${new URLSearchParams({ key })}`);
 
-const { objects } = JSON.parse(readFileSync(RECORDING));
 const putVersion = (key, index) => member.put(key, Buffer.from(objects[key].versions[index], "base64"));
 
 async function assertMasked(page) {

@@ -1,12 +1,14 @@
-// Rewrites kubernetes-objects.json with the bytes that a real kube-apiserver stores, and the JSON that it serves for them.
+// Records the objects of a real kube-apiserver. As a script, it rewrites kubernetes-objects.json.
 // Run .ci/kubernetes first, which installs the binaries, or set K8S_BIN.
 import { execFileSync, spawn } from "node:child_process";
-import { openSync, writeFileSync } from "node:fs";
+import { existsSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PASSWORDS, RECORDING, secret } from "./kubernetes.js";
 import { eventually, freePort, Member } from "./member.js";
 
 const BIN = process.env.K8S_BIN ?? join(import.meta.dirname, "../../../../../target/kubernetes/bin");
+
+export const hasApiServer = existsSync(join(BIN, "kube-apiserver"));
 
 const POD = {
   apiVersion: "v1",
@@ -34,8 +36,8 @@ const ENCRYPTION = {
   ],
 };
 
-/** Runs kube-apiserver on the member until this script exits, and returns a kubectl function. Config maps are encrypted. */
-async function startApiServer(member) {
+/** Runs kube-apiserver on the member until the signal aborts, and returns a kubectl function. Config maps are encrypted. */
+async function startApiServer(member, signal) {
   const cwd = member.directory;
   const port = await freePort();
   const run = (file, words, input) =>
@@ -54,8 +56,7 @@ async function startApiServer(member) {
     --disable-admission-plugins=ServiceAccount`;
   const log = openSync(join(cwd, "apiserver.log"), "a");
   const server = spawn(join(BIN, "kube-apiserver"), flags.split(/\s+/), { cwd, stdio: ["ignore", log, log] });
-  process.on("exit", () => server.kill("SIGKILL"));
-  server.unref();
+  signal.addEventListener("abort", () => server.kill("SIGKILL"));
 
   const connection = `--kubeconfig=/dev/null --cache-dir=cache --server=https://127.0.0.1:${port} --request-timeout=30s
     --certificate-authority=cert.pem --client-certificate=cert.pem --client-key=key.pem`;
@@ -67,31 +68,37 @@ async function startApiServer(member) {
   return kubectl;
 }
 
-const member = await Member.create();
-try {
-  await member.start([]);
-  const kubectl = await startApiServer(member);
-  const apply = (object) => kubectl("apply --validate=false --openapi-patch=false -f -", object);
-  const objects = {};
-  async function record(key, path) {
-    objects[key] ??= { versions: [] };
-    objects[key].versions.push((await member.get(key)).value);
-    objects[key].served = path && kubectl(`get --raw ${path}`).trim();
+/** Lets a real kube-apiserver write objects. Returns the stored bytes of each version, and the JSON that it serves. */
+export async function record() {
+  const member = await Member.create();
+  const stopped = new AbortController();
+  try {
+    await member.start([]);
+    const kubectl = await startApiServer(member, stopped.signal);
+    const apply = (object) => kubectl("apply --validate=false --openapi-patch=false -f -", object);
+    const objects = {};
+    async function save(key, path) {
+      objects[key] ??= { versions: [] };
+      objects[key].versions.push((await member.get(key)).value);
+      objects[key].served = path && kubectl(`get --raw ${path}`).trim();
+    }
+    apply(POD);
+    await save("/registry/pods/default/web");
+    kubectl("set image pod/web web=nginx:1.28");
+    await save("/registry/pods/default/web", "/api/v1/namespaces/default/pods/web");
+    kubectl("create deployment web --image=nginx:1.28 --replicas=3");
+    await save("/registry/deployments/default/web", "/apis/apps/v1/namespaces/default/deployments/web");
+    for (const password of PASSWORDS) {
+      apply(secret(password));
+      await save("/registry/secrets/default/database");
+    }
+    kubectl("create configmap settings");
+    await save("/registry/configmaps/default/settings");
+    return { version: JSON.parse(kubectl("get --raw /version")).gitVersion, objects };
+  } finally {
+    stopped.abort();
+    await member.destroy();
   }
-  apply(POD);
-  await record("/registry/pods/default/web");
-  kubectl("set image pod/web web=nginx:1.28");
-  await record("/registry/pods/default/web", "/api/v1/namespaces/default/pods/web");
-  kubectl("create deployment web --image=nginx:1.28 --replicas=3");
-  await record("/registry/deployments/default/web", "/apis/apps/v1/namespaces/default/deployments/web");
-  for (const password of PASSWORDS) {
-    apply(secret(password));
-    await record("/registry/secrets/default/database");
-  }
-  kubectl("create configmap settings");
-  await record("/registry/configmaps/default/settings");
-  const version = JSON.parse(kubectl("get --raw /version")).gitVersion;
-  writeFileSync(RECORDING, JSON.stringify({ version, objects }, null, 2) + "\n");
-} finally {
-  await member.destroy();
 }
+
+if (process.argv[1] === import.meta.filename) writeFileSync(RECORDING, JSON.stringify(await record(), null, 2) + "\n");

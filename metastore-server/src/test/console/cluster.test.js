@@ -51,6 +51,8 @@ test("leases count down, list their keys and page", async (t) => {
   await click(page, "Show keys");
   await expectText(page, "/sessions/worker-1");
   await screenshot(page, "leases");
+  await page.setViewportSize({ width: 375, height: 700 });
+  assert.ok(await page.locator(".card:has(.leases)").evaluate((card) => card.scrollWidth <= card.clientWidth));
   await Promise.all(Array.from({ length: 50 }, (_, i) => member.call("lease/grant", { ID: i + 1, TTL: 600 })));
   await click(page, "Next");
   await timer.waitFor();

@@ -80,7 +80,7 @@ function leaseList(digits, select, signal) {
       return card(
         "",
         rows.length
-          ? table(["ID", "Expires in", "Granted TTL", "Keys", ""], rows, "unbroken")
+          ? table(["ID", "Expires in", "Granted TTL", "Keys", ""], rows, "unbroken leases")
           : placeholder("No leases to show."),
         controls(next),
       );

@@ -11,6 +11,7 @@ import io.metastore.embedded.client.Query;
 import io.metastore.embedded.recipes.LeaderLatch;
 import io.metastore.embedded.recipes.Registration;
 import io.metastore.embedded.testing.Ports;
+import io.metastore.server.internal.base.files.FileTrees;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -147,6 +149,61 @@ class EmbeddedClusterTest {
         try (MetaStore store = builder.start()) {
             assertThat(store.client().get("k").orElseThrow().value()).isEqualTo("new");
         }
+    }
+
+    @Test
+    void membersWaitUntilAllOfThemStartFromTheBackup() throws Exception {
+        Path backup = backupOf("old");
+        running.put("a", member("a").restoreFrom(backup).startAsync());
+        running.put("b", member("b").startAsync());
+        running.put("c", member("c").startAsync());
+        // Founding would take two seconds.
+        assertThatThrownBy(() -> running.get("b").whenReady().get(8, TimeUnit.SECONDS))
+                .isInstanceOf(TimeoutException.class);
+        assertThat(running.get("a").whenReady()).isNotDone();
+
+        for (String name : List.of("b", "c")) {
+            running.get(name).close();
+            running.put(name, member(name).restoreFrom(backup).startAsync());
+        }
+
+        assertThat(valueOn("c")).isEqualTo("old");
+    }
+
+    @Test
+    void backupReplacesNoStateThatLacksOnlyItsRaftFiles() throws Exception {
+        Path data = directory.resolve("a");
+        Path backup = backupOf("old");
+        try (MetaStore store = MetaStore.onDisk(data).start()) {
+            store.client().put("k", "new");
+            assertFails(MetaStore.onDisk(data).restoreFrom(backup), StartupException.Reason.DIRECTORY_IN_USE);
+        }
+        Files.move(data.resolve("member/raft"), directory.resolve("raft"));
+
+        assertThatThrownBy(
+                        () -> MetaStore.onDisk(data).restoreFrom(backup).start().close())
+                .isInstanceOf(StartupException.class);
+
+        FileTrees.delete(data.resolve("member/raft"));
+        Files.move(directory.resolve("raft"), data.resolve("member/raft"));
+        running.put("a", MetaStore.onDisk(data).restoreFrom(backup).start());
+        assertThat(valueOn("a")).isEqualTo("new");
+    }
+
+    @Test
+    void restoreIsRefusedIfItWouldSplitTheClusterOrFillTheHeap() throws Exception {
+        Path backup = directory.resolve("large.db");
+        try (MetaStore store = MetaStore.inMemory().start()) {
+            for (int i = 0; i < 16; i++) {
+                store.client().put("k" + i, new byte[1 << 20]);
+            }
+            store.client().admin().snapshot(backup);
+        }
+        assertThatThrownBy(member("a").flags("--membership-checks=false").restoreFrom(backup)::start)
+                .hasMessageContaining("only with --initial-cluster-state=auto");
+        assertFails(
+                MetaStore.inMemory().flags("--storage-cache-bytes=8388608").restoreFrom(backup),
+                StartupException.Reason.RESTORE_FAILED);
     }
 
     @Test

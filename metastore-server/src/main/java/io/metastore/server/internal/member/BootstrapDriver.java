@@ -176,10 +176,15 @@ public final class BootstrapDriver implements AutoCloseable {
     /** Like {@link #decide}, but runs the restore where that would found an empty cluster. */
     public Decision decide(PollLoop loop, Restore restore) throws StartException, IOException, InterruptedException {
         machine.foundFromBackup();
+        // A member whose Raft files are missing is not empty: its state may be the only copy.
+        boolean hasData = data.hasLog() || (data.isFounded() && !data.marks().isNew());
         Decision decision = decide(loop);
-        if (decision.bootstrap().founders().isEmpty() || data.hasLog()) {
+        if (hasData || decision.bootstrap().founders().isEmpty()) {
             LOG.info("not restoring the backup, because this member or its cluster has data dir={}", config.dataDir());
             return decision;
+        }
+        if (Files.exists(data.state())) {
+            LOG.warn("set aside a state without an identity dir={}", data.setAside());
         }
         data.close();
         restore.run();

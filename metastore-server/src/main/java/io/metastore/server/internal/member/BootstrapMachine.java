@@ -86,6 +86,7 @@ class BootstrapMachine implements PollLoop.Rules {
     /** The recent callers at the latest poll. */
     private Set<URI> calling = Set.of();
 
+    private boolean restores;
     /** The other member that founds the cluster, if it starts from a backup. */
     private @Nullable String restorer;
 
@@ -111,6 +112,7 @@ class BootstrapMachine implements PollLoop.Rules {
      * members that were given different files cannot diverge.
      */
     synchronized void foundFromBackup() {
+        restores = true;
         restorer = flags.initial().stream()
                 .map(Member::name)
                 .min(Comparator.naturalOrder())
@@ -178,6 +180,7 @@ class BootstrapMachine implements PollLoop.Rules {
         return flags.describe(flags.self().id(), List.of())
                 .responder(flags.self())
                 .noData(foundNoData && strangers.containsAll(callers.recent(now)))
+                .restores(restores)
                 .build();
     }
 
@@ -226,6 +229,12 @@ class BootstrapMachine implements PollLoop.Rules {
                     "this server has met a cluster with data, and none of its members is running. To found a new cluster"
                             + " anyway, move its data directory aside");
         }
+        if (unconfirmed.stream()
+                .map(responses::get)
+                .anyMatch(peer -> peer != null && peer.waitsForCluster() && peer.restores() != restores)) {
+            return keepWaiting(
+                    List.of(), "only some initial members start from a backup. Call restoreFrom on all or none");
+        }
         if (!unconfirmed.isEmpty()) {
             boolean disagree = unconfirmed.stream()
                     .map(responses::get)
@@ -253,7 +262,10 @@ class BootstrapMachine implements PollLoop.Rules {
     boolean confirms(Member member, MemberReport response) {
         long clusterId =
                 response.waitsForCluster() ? BootstrapFlags.clusterIdOf(response.initial()) : response.clusterId();
-        return response.noData() && clusterId == flags.clusterId() && response.id() == member.id();
+        return response.noData()
+                && response.restores() == restores
+                && clusterId == flags.clusterId()
+                && response.id() == member.id();
     }
 
     /**

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param appliedIndex the last log entry that its member list includes
  * @param automatic whether it runs with {@code --initial-cluster-state=auto}
  * @param noData whether it has no data, and knows of no member that has
+ * @param restores whether it waits for a cluster, and would found that from a backup
  * @param serving whether it serves clients and has a leader
  * @param provisional whether its cluster has never stored a key, or its only member has just founded it
  * @param waitingProcess a random number while it has data, but {@link Placement} has not let it run yet; otherwise 0
@@ -38,6 +39,7 @@ record MemberReport(
         long appliedIndex,
         boolean automatic,
         boolean noData,
+        boolean restores,
         boolean serving,
         boolean provisional,
         long waitingProcess,
@@ -65,6 +67,7 @@ record MemberReport(
                 .appliedIndex(appliedIndex)
                 .automatic(automatic)
                 .noData(noData)
+                .restores(restores)
                 .serving(serving)
                 .provisional(provisional)
                 .waitingProcess(waitingProcess)
@@ -147,6 +150,7 @@ record MemberReport(
         private long appliedIndex;
         private boolean automatic;
         private boolean noData;
+        private boolean restores;
         private boolean serving;
         private boolean provisional;
         private long waitingProcess;
@@ -202,6 +206,11 @@ record MemberReport(
             return this;
         }
 
+        Builder restores(boolean value) {
+            restores = value;
+            return this;
+        }
+
         Builder serving(boolean value) {
             serving = value;
             return this;
@@ -234,6 +243,7 @@ record MemberReport(
                     appliedIndex,
                     automatic,
                     noData,
+                    restores,
                     serving,
                     provisional,
                     waitingProcess,

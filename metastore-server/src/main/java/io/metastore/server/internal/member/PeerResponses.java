@@ -27,6 +27,7 @@ final class PeerResponses {
                 .appliedIndex(response.getAppliedIndex())
                 .automatic(response.getAutomatic())
                 .noData(response.getNoData())
+                .restores(response.getRestores())
                 .serving(response.getServingMillis() > 0)
                 .provisional(response.getProvisional())
                 .waitingProcess(response.getStartingProcess())
@@ -57,6 +58,7 @@ final class PeerResponses {
                 .setHistory(report.history() == null ? "" : report.history().encode())
                 .setAutomatic(report.automatic())
                 .setNoData(report.noData())
+                .setRestores(report.restores())
                 .setServingMillis(report.serving() ? 1 : 0)
                 .setProvisional(report.provisional())
                 .setStartingProcess(report.waitingProcess());

@@ -43,13 +43,7 @@ public final class DataDirectory implements AutoCloseable {
             DataFiles.restrictToOwner(directory);
             Files.createDirectories(member);
             DataFiles.restrictToOwner(member);
-            DirectoryLock lock = DirectoryLock.tryAcquire(member);
-            if (lock == null) {
-                throw new StartException(
-                        Kind.DIRECTORY_IN_USE,
-                        "data directory %s is in use by another process".formatted(directory),
-                        null);
-            }
+            DirectoryLock lock = lock(member, directory);
             try {
                 if (initialized) {
                     EtcdGuard.install(member, false); // earlier versions wrote none
@@ -63,6 +57,21 @@ public final class DataDirectory implements AutoCloseable {
             throw new StartException(
                     "cannot use data directory %s: %s".formatted(directory, DataFiles.reasonOf(failure)), failure);
         }
+    }
+
+    /** Locks the whole directory, because the lock of {@link #open} is in the part that a restore replaces. */
+    public static DirectoryLock lockForRestore(Path directory) throws IOException, StartException {
+        DataFiles.createDirectories(directory);
+        return lock(directory, directory);
+    }
+
+    private static DirectoryLock lock(Path part, Path directory) throws IOException, StartException {
+        DirectoryLock lock = DirectoryLock.tryAcquire(part);
+        if (lock == null) {
+            throw new StartException(
+                    Kind.DIRECTORY_IN_USE, "data directory %s is in use by another process".formatted(directory), null);
+        }
+        return lock;
     }
 
     /** Whether the directory holds etcd's data and no MetaStore member. */

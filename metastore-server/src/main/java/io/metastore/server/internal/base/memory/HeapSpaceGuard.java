@@ -1,5 +1,6 @@
 package io.metastore.server.internal.base.memory;
 
+import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,6 +18,15 @@ public final class HeapSpaceGuard {
     public HeapSpaceGuard(KvEngine engine, MemoryBudget budget) {
         this.engine = engine;
         this.maxBytes = budget.engineBytes();
+    }
+
+    /** Refuses to load more than the engine's share. The backup of a full member slightly exceeds that, and must still restore. */
+    public static void requireFit(KvEngine engine, long shareBytes, String data) {
+        if (engine instanceof MemoryEngine memory && memory.heapBytes() > shareBytes + shareBytes / 2) {
+            throw new EngineException(data + " needs at least " + memory.heapBytes()
+                    + " bytes, but the memory storage engine has " + shareBytes
+                    + ": raise --memory-budget or the heap size, or use --storage-engine=rocksdb");
+        }
     }
 
     /** Always false for an engine that stores its data on disk. */

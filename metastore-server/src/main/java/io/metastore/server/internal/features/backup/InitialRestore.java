@@ -7,6 +7,7 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.files.FileTrees;
+import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.storage.engine.EngineException;
 import java.io.IOException;
 import java.net.URI;
@@ -25,7 +26,7 @@ public final class InitialRestore {
         FileTrees.delete(staging);
     }
 
-    /** The member's directory must have no Raft log, and so no data. */
+    /** The member's directory must have no Raft log and no state. */
     public static void run(ServerConfig config, Path file) throws StartException {
         try {
             if (!Files.isRegularFile(file)) {
@@ -44,7 +45,10 @@ public final class InitialRestore {
                     config.advertisePeerUrls().stream().map(URI::toString).collect(joining(",")),
                     false,
                     OptionalLong.empty());
-            new MemberRestore(settings, Progress.inLog()).restore(config.storageEngine());
+            OptionalLong heapBytes = config.storageEngine() == ServerConfig.StorageEngine.MEMORY
+                    ? OptionalLong.of(MemoryBudget.of(config).engineBytes())
+                    : OptionalLong.empty();
+            new MemberRestore(settings, Progress.inLog()).restore(heapBytes);
         } catch (IOException | ConfigException | EngineException failure) {
             throw new StartException(
                     StartException.Kind.RESTORE_FAILED,

@@ -2,7 +2,6 @@ package io.metastore.server.internal.features.backup;
 
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
-import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.PeerUrlFile;
@@ -61,11 +60,11 @@ record MemberRestore(Settings settings, Progress progress) {
         if (!isFree(settings.dataDir())) {
             throw new IOException("data-dir \"%s\" not empty or could not be read".formatted(settings.dataDir()));
         }
-        restore(StorageEngine.ROCKSDB);
+        restore(OptionalLong.empty());
     }
 
-    /** Like {@link #run}, but the data directory may have files other than a member's. */
-    void restore(StorageEngine engine) throws ConfigException, IOException, StartException {
+    /** Like {@link #run}, but the data directory may have files other than a member's. See {@link StagedMember#write}. */
+    void restore(OptionalLong heapBytes) throws ConfigException, IOException, StartException {
         InitialCluster cluster = InitialCluster.of(settings.initialCluster(), settings.clusterToken());
         List<URI> ownUrls = cluster.requireFounder(settings.name(), InitialCluster.peerUrls(settings.peerUrls()));
         InitialMembers initial = InitialMembers.of(cluster, ownUrls);
@@ -87,7 +86,7 @@ record MemberRestore(Settings settings, Progress progress) {
             LOG.info("restoring snapshot path={} dataDir={}", snapshot, settings.dataDir());
             SnapshotChecksum.Reading<StartException> write = () -> {
                 try (BoltFile file = BoltFile.open(snapshot)) {
-                    staged.write(engine, file, initial.identity(), members, settings.bumpRevision(), progress);
+                    staged.write(heapBytes, file, initial.identity(), members, settings.bumpRevision(), progress);
                     List<Member> dropped = SnapshotMembers.read(file).droppedBy(members);
                     if (!dropped.isEmpty()) {
                         PeerUrlFile.in(work, initial.identity()).update(members, Set.of(), dropped);

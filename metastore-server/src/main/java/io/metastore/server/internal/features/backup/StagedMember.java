@@ -1,12 +1,12 @@
 package io.metastore.server.internal.features.backup;
 
 import io.metastore.raft.RaftSeed;
-import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.files.FileTrees;
+import io.metastore.server.internal.base.memory.HeapSpaceGuard;
 import io.metastore.server.internal.replication.Applier;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
@@ -48,10 +48,11 @@ public final class StagedMember {
     /**
      * Writes the state, the Raft files and the identity.
      *
+     * @param heapBytes the share of the memory engine, which then builds the state; empty for RocksDB
      * @param bumpRevision as in etcdutl; if it is empty, the cluster skips revisions before it first serves
      */
     public void write(
-            StorageEngine kind,
+            OptionalLong heapBytes,
             BoltFile file,
             Identity identity,
             List<Member> members,
@@ -66,11 +67,14 @@ public final class StagedMember {
         try (DataDirectory data = DataDirectory.open(staging)) {
             data.logLocation().keepIn(walDir, identity.memberId());
 
-            try (KvEngine engine = kind == StorageEngine.MEMORY
+            try (KvEngine engine = heapBytes.isPresent()
                     ? new MemoryEngine()
                     : RocksEngine.open(data.state(), OfflineBudget.engine())) {
                 progress.begin("restoring", file.totalBytes());
-                StateMachine.restore(engine, file, members, bumpRevision.orElse(0), index, TERM, progress::at);
+                StateMachine.restore(engine, file, members, bumpRevision.orElse(0), index, TERM, bytes -> {
+                    heapBytes.ifPresent(share -> HeapSpaceGuard.requireFit(engine, share, "the backup"));
+                    progress.at(bytes);
+                });
                 RaftSeed.write(data.raft(), voters, index, TERM, directory -> {
                     if (file.totalBytes() <= PORTABLE_BYTES) {
                         MemoryEngine.checkpointOf(engine, Applier.stateIn(directory));

@@ -2,7 +2,6 @@ package io.metastore.server.internal.features.etcdimport;
 
 import io.metastore.raft.DirectoryLock;
 import io.metastore.server.config.ServerConfig;
-import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
@@ -121,7 +120,7 @@ public final class EtcdImport {
             LOG.info("importing etcd data directory dataDir={} bytes={}", dataDir, file.totalBytes());
             ImportCheck.Result checked = ImportCheck.run(wal, file, member.resolve("snap"), progress);
             staged.write(
-                    StorageEngine.ROCKSDB, file, checked.identity(), checked.members(), OptionalLong.of(0), progress);
+                    OptionalLong.empty(), file, checked.identity(), checked.members(), OptionalLong.of(0), progress);
             try (DataDirectory data = DataDirectory.open(staging)) {
                 checked.identity().write(data); // this release starts the member, so its level applies
                 data.marks().noteImported();

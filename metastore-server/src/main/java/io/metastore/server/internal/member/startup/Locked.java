@@ -66,6 +66,7 @@ final class Locked {
         importFromEtcd(config, threads);
         Path backup = context.host().backup();
         if (backup != null) {
+            closer.register(DataDirectory.lockForRestore(config.dataDir()));
             InitialRestore.discardInterrupted(config);
         }
         BootstrapDriver driver =

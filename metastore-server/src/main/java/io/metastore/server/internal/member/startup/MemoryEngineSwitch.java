@@ -4,8 +4,8 @@ import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftSeed;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.files.FileTrees;
+import io.metastore.server.internal.base.memory.HeapSpaceGuard;
 import io.metastore.server.internal.replication.Applier;
-import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.internal.Fsync;
@@ -37,12 +37,7 @@ final class MemoryEngineSwitch {
         if (state.isPresent()) {
             LOG.info("loading the stored state into the memory storage engine dir={}", state.get());
             engine.restore(state.get());
-            // The backup of a full member slightly exceeds the engine's memory limit, and must still restore.
-            if (engine.heapBytes() > shareBytes + shareBytes / 2) {
-                throw new EngineException("the data in " + state.get() + " needs " + engine.heapBytes()
-                        + " bytes, but the memory storage engine has " + shareBytes
-                        + ": raise --memory-budget or the heap size, or use --storage-engine=rocksdb");
-            }
+            HeapSpaceGuard.requireFit(engine, shareBytes, "the data in " + state.get());
         }
         return engine;
     }

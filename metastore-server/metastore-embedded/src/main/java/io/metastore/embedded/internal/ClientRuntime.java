@@ -52,7 +52,7 @@ public final class ClientRuntime implements AutoCloseable {
     private final ExecutorService callbacks = new CallbackPool(THREAD_PREFIX + "callback", timer, overflow);
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
-    private final Revocations revocations = new Revocations(timer);
+    private final Set<CompletableFuture<Void>> revocations = ConcurrentHashMap.newKeySet();
     private final Striped<Lock> contendedKeys = Striped.lazyWeakLock(4096);
     private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
     private final QueuedEvents queuedEvents = new QueuedEvents();
@@ -157,8 +157,11 @@ public final class ClientRuntime implements AutoCloseable {
         lifetimes.forEach(lifetime -> lifetime.completeExceptionally(closedError()));
     }
 
-    Revocations revocations() {
-        return revocations;
+    /** Makes {@link #drain} wait for a revocation. */
+    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
+    void awaitAtClose(CompletableFuture<Void> revocation) {
+        revocations.add(revocation);
+        var unused = revocation.thenRun(() -> revocations.remove(revocation));
     }
 
     /** The locks at which transactions queue after a conflict, by key. */
@@ -171,7 +174,7 @@ public final class ClientRuntime implements AutoCloseable {
         closed = true;
         abortAll();
         Futures.awaitQuietly(
-                CompletableFuture.allOf(revocations.pending().toArray(CompletableFuture<?>[]::new)), RELEASE_TIMEOUT);
+                CompletableFuture.allOf(revocations.toArray(CompletableFuture<?>[]::new)), RELEASE_TIMEOUT);
     }
 
     /** Call after the members have stopped or the connection is closed. */
@@ -180,7 +183,7 @@ public final class ClientRuntime implements AutoCloseable {
         closed = true;
         abortAll();
         timer.close();
-        revocations.pending().forEach(revocation -> revocation.complete(null));
+        revocations.forEach(revocation -> revocation.complete(null));
         List.of(streams, watchListeners, listeners, losses, callbacks, overflow).forEach(ExecutorService::shutdown);
     }
 

@@ -21,13 +21,16 @@ import java.util.concurrent.ExecutionException;
 
 /**
  * A key that shows whether a commit was applied. The commit requires the key's last revision, and writes the key again. If its
- * response is lost, the client deletes the key unless it has changed. Either the commit has changed it, or the commit can never
+ * response is lost, the client overwrites the key unless it has changed. Either the commit has changed it, or the commit can never
  * succeed, however late it arrives. One thread uses a marker at a time.
  */
 final class CommitMarker {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
     /** An interrupt usually means a shutdown, which should still learn the outcome from a healthy cluster. */
     private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(1);
+
+    /** A commit writes an empty value. */
+    private static final ByteString FENCED = ByteString.copyFromUtf8("fenced");
 
     private final Keys key;
     private final long leaseId;
@@ -117,7 +120,9 @@ final class CommitMarker {
 
     /** Returns whether the commit in flight has written this version of the key. */
     private boolean advanceTo(KeyValue current) {
-        boolean applied = current.getCreateRevision() <= revision && current.getModRevision() > revision;
+        boolean applied = current.getCreateRevision() <= revision
+                && current.getModRevision() > revision
+                && current.getValue().isEmpty();
         usable = applied || current.getModRevision() == revision;
         revision = current.getModRevision();
         return applied;
@@ -127,19 +132,20 @@ final class CommitMarker {
     private boolean settle(Rpc caller, MetaStoreException lost) {
         Duration patience = Comparators.max(caller.timeout(), ClientRuntime.DEFAULT_TIMEOUT);
         Rpc rpc = caller.withTimeout(patience).urgent().repeatable();
-        TxnRequest fence = TxnRequest.newBuilder()
+        TxnRequest.Builder fence = TxnRequest.newBuilder()
                 .addCompare(unchanged())
-                .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(key.delete()))
-                .addFailure(get())
-                .build();
+                .addSuccess(put(FENCED))
+                .addFailure(get());
         long start = System.nanoTime();
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                TxnResponse response = send(rpc, fence);
+                TxnResponse response = send(rpc, fence.build());
                 return !response.getSucceeded()
                         && lastRead(response).map(this::advanceTo).orElseGet(() -> wasWrittenBeforeDeletion(rpc));
             } catch (MetaStoreException failure) {
-                if (!Errors.isTransient(failure)
+                if (failure.reason() == Reason.NO_SPACE && fence.getSuccess(0).hasRequestPut()) {
+                    fence.setSuccess(0, RequestOp.newBuilder().setRequestDeleteRange(key.delete()));
+                } else if (!Errors.isTransient(failure)
                         || Duration.ofNanos(System.nanoTime() - start).compareTo(patience) > 0) {
                     throw new OutcomeUnknownException(
                             failure.reason(),
@@ -152,7 +158,7 @@ final class CommitMarker {
         throw new OutcomeUnknownException(Reason.INTERRUPTED, "interrupted while waiting for the commit", lost);
     }
 
-    /** An earlier fence, the expiry of its lease or another client has deleted the key. Its history shows what came first. */
+    /** A fence in a full store, the expiry of its lease or another client has deleted the key. Its history shows what came first. */
     private boolean wasWrittenBeforeDeletion(Rpc rpc) {
         CompletableFuture<Boolean> written = new CompletableFuture<>();
         var timeout = rpc.runtime()
@@ -161,7 +167,11 @@ final class CommitMarker {
                         () -> written.completeExceptionally(
                                 new RejectedException(Reason.UNAVAILABLE, "the cluster has not sent its history")));
         try (Watch watch = Futures.await(ResumingWatch.openInternal(
-                rpc.in(Namespace.NONE), key, revision + 1, event -> written.complete(!event.isDelete())))) {
+                rpc.in(Namespace.NONE),
+                key,
+                revision + 1,
+                event -> written.complete(
+                        event.current().filter(put -> put.value().isEmpty()).isPresent())))) {
             var unused = watch.whenClosed().whenComplete((closed, failure) -> {
                 if (failure != null) {
                     written.completeExceptionally(failure);
@@ -181,8 +191,15 @@ final class CommitMarker {
     }
 
     private RequestOp.Builder put() {
+        return put(ByteString.EMPTY);
+    }
+
+    private RequestOp.Builder put(ByteString value) {
         return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder().setKey(key.start()).setLease(leaseId));
+                .setRequestPut(PutRequest.newBuilder()
+                        .setKey(key.start())
+                        .setValue(value)
+                        .setLease(leaseId));
     }
 
     private RequestOp.Builder get() {

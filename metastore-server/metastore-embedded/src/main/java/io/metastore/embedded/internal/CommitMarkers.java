@@ -22,6 +22,9 @@ final class CommitMarkers {
     private static final Duration TTL = Duration.ofSeconds(60);
     private static final Duration IDLE_TIME = Duration.ofSeconds(5);
 
+    private static final ByteString KEY_END =
+            ByteString.fromHex("ff").concat(ByteString.copyFromUtf8("metastore-transact"));
+
     private final AtomicLong created = new AtomicLong();
     private volatile ByteString place = ByteString.EMPTY;
 
@@ -43,6 +46,11 @@ final class CommitMarkers {
             return lease.isCompletedExceptionally()
                     || (lease.isDone() && !lease.join().isAlive());
         }
+    }
+
+    /** Reads and watches skip markers, which they meet if their prefix is shorter than that of the marker's user. */
+    static boolean isMarker(ByteString key) {
+        return key.endsWith(KEY_END);
     }
 
     /**
@@ -131,8 +139,9 @@ final class CommitMarkers {
     }
 
     private CommitMarker create(Rpc rpc, long leaseId, ByteString written) {
-        ByteString suffix = Keys.RESERVED.concat(ByteString.copyFromUtf8(
-                "metastore/transact/" + Long.toHexString(leaseId) + "/" + created.incrementAndGet()));
+        ByteString suffix = Keys.RESERVED
+                .concat(ByteString.copyFromUtf8(Long.toHexString(leaseId) + "/" + created.incrementAndGet()))
+                .concat(KEY_END);
         try {
             return CommitMarker.create(rpc, place.concat(suffix), leaseId);
         } catch (RejectedException rejected) {

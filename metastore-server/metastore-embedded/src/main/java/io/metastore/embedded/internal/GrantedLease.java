@@ -189,7 +189,8 @@ final class GrantedLease implements Lease, Futures.Releasable {
         if (!released.compareAndSet(false, true)) {
             return;
         }
-        rpc.runtime().revocations().onStarted(revoked);
+        rpc.runtime().awaitAtClose(revoked);
+        rpc.revocations().onStarted(revoked);
         lifetime.complete(null);
         revoke(rpc.inTrace());
     }
@@ -212,7 +213,7 @@ final class GrantedLease implements Lease, Futures.Releasable {
                                 Long.toHexString(id),
                                 Errors.unwrap(failure).getMessage());
                     }
-                    rpc.runtime().revocations().onFinished(revoked);
+                    rpc.revocations().onFinished(revoked);
                 });
     }
 

@@ -66,7 +66,10 @@ record Namespace(ByteString root) {
     }
 
     List<KeyValue> all(RangeResponse response) {
-        return response.getKvsList().stream().map(this::decode).toList();
+        return response.getKvsList().stream()
+                .filter(entry -> !CommitMarkers.isMarker(entry.getKey()))
+                .map(this::decode)
+                .toList();
     }
 
     Optional<KeyValue> first(RangeResponse response) {

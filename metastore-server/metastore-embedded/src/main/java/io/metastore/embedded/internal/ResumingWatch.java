@@ -276,6 +276,9 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
             return false;
         }
         List<Event> events = cursor.take(response);
+        if (!keys.end().isEmpty()) {
+            events.removeIf(event -> CommitMarkers.isMarker(event.getKv().getKey()));
+        }
         // After a broken stream, the response that completes a revision can consist of repeated events.
         if ((!events.isEmpty() || insideRevision) && !isClosed()) {
             insideRevision = cursor.isInsideRevision();

@@ -3,15 +3,13 @@ package io.metastore.embedded.internal;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.metastore.internal.remote.CallTimer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Limits how long closing waits for leases to be revoked. All revocations share one timeout, which starts again whenever one
+ * Limits how long closing waits for leases to be revoked. All revocations of a client share one timeout, which starts again whenever one
  * succeeds. So without a quorum, closing a hundred locks takes no longer than closing one. Thread-safe.
  */
 final class Revocations {
@@ -61,9 +59,5 @@ final class Revocations {
 
     private synchronized Duration timeLeft() {
         return TIMEOUT.minusNanos(System.nanoTime() - progressNanos);
-    }
-
-    synchronized List<CompletableFuture<Void>> pending() {
-        return new ArrayList<>(pending);
     }
 }

@@ -17,7 +17,8 @@ record Rpc(
         Namespace namespace,
         WatchGroups watches,
         LeaseRenewer renewer,
-        CommitMarkers markers) {
+        CommitMarkers markers,
+        Revocations revocations) {
     /** A stream carries one token, so each login has its own streams. Views with another timeout or namespace share them. */
     static Rpc of(ClientRuntime runtime, Invoker invoker) {
         Invoker streams = invoker.withTimeout(Comparators.max(invoker.timeout(), ClientRuntime.DEFAULT_TIMEOUT));
@@ -27,7 +28,8 @@ record Rpc(
                 Namespace.NONE,
                 new WatchGroups(runtime, streams),
                 new LeaseRenewer(runtime, streams, System::nanoTime),
-                new CommitMarkers());
+                new CommitMarkers(),
+                new Revocations(runtime.timer()));
     }
 
     <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
@@ -62,7 +64,7 @@ record Rpc(
     }
 
     private Rpc withRouter(Router router) {
-        return new Rpc(runtime, invoker.withRouter(router), namespace, watches, renewer, markers);
+        return new Rpc(runtime, invoker.withRouter(router), namespace, watches, renewer, markers, revocations);
     }
 
     Duration timeout() {
@@ -70,20 +72,20 @@ record Rpc(
     }
 
     Rpc withTimeout(Duration timeout) {
-        return new Rpc(runtime, invoker.withTimeout(timeout), namespace, watches, renewer, markers);
+        return new Rpc(runtime, invoker.withTimeout(timeout), namespace, watches, renewer, markers, revocations);
     }
 
     Rpc in(Namespace other) {
-        return new Rpc(runtime, invoker, other, watches, renewer, markers);
+        return new Rpc(runtime, invoker, other, watches, renewer, markers, revocations);
     }
 
     /** Locks and revocations must not wait for a burst of other calls. */
     Rpc urgent() {
-        return new Rpc(runtime, invoker.urgent(), namespace, watches, renewer, markers);
+        return new Rpc(runtime, invoker.urgent(), namespace, watches, renewer, markers, revocations);
     }
 
     /** See {@link Invoker#repeatable}. */
     Rpc repeatable() {
-        return new Rpc(runtime, invoker.repeatable(), namespace, watches, renewer, markers);
+        return new Rpc(runtime, invoker.repeatable(), namespace, watches, renewer, markers, revocations);
     }
 }

@@ -116,14 +116,17 @@ final class ScanPage implements Page, Scan {
 
             @Override
             public boolean hasNext() {
-                return entries.hasNext() || page.hasNext();
+                while (!entries.hasNext() && page.hasNext()) {
+                    page = Futures.await(page.fetchNext());
+                    entries = page.entries().iterator();
+                }
+                return entries.hasNext();
             }
 
             @Override
             public KeyValue next() {
-                if (!entries.hasNext()) {
-                    page = Futures.await(page.fetchNext());
-                    entries = page.entries().iterator();
+                if (!hasNext()) {
+                    throw new NoSuchElementException("the scan has no more keys");
                 }
                 return entries.next();
             }

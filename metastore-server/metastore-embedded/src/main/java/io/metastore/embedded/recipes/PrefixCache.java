@@ -130,7 +130,7 @@ public final class PrefixCache extends Recipe {
             if (awaitProgress(wanted, Math.min(pause, left))) {
                 return true;
             }
-            if (left <= 0 || isClosing() || whenClosed().isDone()) {
+            if (left <= 0 || isClosing() || hasStopped()) {
                 return false;
             }
             if (following instanceof ResumingWatch watch) {

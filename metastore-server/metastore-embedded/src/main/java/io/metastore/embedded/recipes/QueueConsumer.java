@@ -103,7 +103,7 @@ final class QueueConsumer extends Recipe {
     }
 
     private boolean mayFindJob() {
-        return !whenReady().isDone() || view.backlogNanos() > 0 || claiming;
+        return isStarting() || view.backlogNanos() > 0 || claiming;
     }
 
     private static boolean isDoneWithin(CompletableFuture<?> worker, Duration wait)
@@ -238,7 +238,7 @@ final class QueueConsumer extends Recipe {
             List<Condition> free = new ArrayList<>();
             List<Op> operations = new ArrayList<>();
             for (Entry job : jobs) {
-                free.add(Condition.createdAt(keys.job(job.id()), job.revision()));
+                free.add(Condition.modifiedAt(keys.job(job.id()), job.revision()));
                 free.add(Condition.absent(keys.claim(job.id())));
                 operations.add(Op.put(keys.claim(job.id()), "", current));
                 operations.add(Op.get(keys.job(job.id())));

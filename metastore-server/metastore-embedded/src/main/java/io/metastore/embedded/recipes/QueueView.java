@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One consumer's copy of a queue's keys, without the values, and the claims that its workers hold. Thread-safe. */
 final class QueueView {
-    /** A job or a claim, with the revision that created its key. */
+    /** A job or a claim, with the revision of its last put. A job that adds its own ID again thus goes to the end. */
     record Entry(String id, long revision) {}
 
     private final QueueKeys keys;
@@ -57,7 +57,7 @@ final class QueueView {
     synchronized void apply(String key, long revision, @Nullable KeyValue entry) {
         if (key.startsWith(keys.job(""))) {
             String id = key.substring(keys.job("").length());
-            Entry before = entry == null ? jobs.remove(id) : jobs.put(id, new Entry(id, entry.createRevision()));
+            Entry before = entry == null ? jobs.remove(id) : jobs.put(id, new Entry(id, revision));
             if (before != null) {
                 free.remove(before);
             }
@@ -75,7 +75,7 @@ final class QueueView {
             held.computeIfPresent(id, (same, claim) -> claim.revision() < revision ? null : claim);
         } else {
             claimed.add(id);
-            if (entry.leaseId() == leaseId) {
+            if (leaseId != 0 && entry.leaseId() == leaseId) {
                 unchecked.add(new Entry(id, entry.createRevision()));
             }
         }

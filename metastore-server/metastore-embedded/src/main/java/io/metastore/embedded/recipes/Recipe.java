@@ -142,6 +142,16 @@ public abstract sealed class Recipe implements AutoCloseable
         ready.complete(null);
     }
 
+    /** Unlike {@link #whenReady}, this registers no callback, so it can be polled. */
+    final boolean isStarting() {
+        return !ready.isDone();
+    }
+
+    /** Unlike {@link #whenClosed}, this registers no callback. */
+    final boolean hasStopped() {
+        return closed.isDone();
+    }
+
     final boolean isClosing() {
         return closing.getCount() == 0;
     }

@@ -104,7 +104,7 @@ public final class WorkQueue implements AutoCloseable {
         if (closed) {
             throw new RejectedException(Reason.CLOSED, "the queue is closed");
         }
-        if (consumer == null || consumer.whenClosed().isDone()) {
+        if (consumer == null || consumer.hasStopped()) {
             consumer = new QueueConsumer(client, keys, ttl);
             consumer.launch();
         }

@@ -173,12 +173,21 @@ abstract class TransactContract {
                     .credentials("team", "secret")
                     .connect()) {
                 team.watchPrefix("team-", events::add);
+                BlockingQueue<WatchEvent> wider = new LinkedBlockingQueue<>();
+                root.watchPrefix("t", wider::add);
                 assertThat(Counter.on(team, "team-a/count").add(2)).isEqualTo(2);
                 assertThat(Counter.on(team, "team-b").increment()).isEqualTo(1);
 
                 assertThat(team.scan("team-")).extracting(KeyValue::key).containsExactly("team-a/count", "team-b");
                 assertThat(List.of(events.take().key(), events.take().key())).containsExactly("team-a/count", "team-b");
                 assertThat(root.count(Query.prefix("t"))).as("with the marker").isEqualTo(3);
+                assertThat(root.read(Query.prefix("t").inPagesOf(1))).hasSize(2);
+                assertThat(root.<Boolean>transact(tx -> {
+                            tx.put("count", tx.getPrefix("t").size());
+                            return true;
+                        }))
+                        .isTrue();
+                assertThat(List.of(wider.take().key(), wider.take().key())).containsExactly("team-a/count", "team-b");
                 assertRejected(
                         Reason.PERMISSION_DENIED,
                         () -> team.transact(tx -> {

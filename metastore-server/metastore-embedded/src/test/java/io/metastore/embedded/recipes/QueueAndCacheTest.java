@@ -88,6 +88,30 @@ class QueueAndCacheTest {
     }
 
     @Test
+    void jobThatAddsItsOwnIdAgainGoesToTheEnd() throws Exception {
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
+            client.put("q/jobs/again", "");
+            client.put("q/jobs/other", "");
+            for (String id : List.of("again", "other", "again")) {
+                Claim claim = queue.take();
+                assertThat(claim.id()).isEqualTo(id);
+                assertThat(claim.complete(tx -> queue.add(tx, id, ""))).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void newConsumerLeavesTheClaimsOfOthers() throws Exception {
+        try (WorkQueue first = WorkQueue.on(client, "q/", LONG);
+                WorkQueue second = WorkQueue.on(client, "q/", LONG)) {
+            first.add("job");
+            Claim claim = first.take();
+            assertThat(second.poll(Duration.ofMillis(300))).isEmpty();
+            assertThat(claim.complete()).isTrue();
+        }
+    }
+
+    @Test
     void overflowFailsOnlyItsOwnAddition() {
         Counter counter = Counter.on(client, "n");
         counter.add(Long.MAX_VALUE - 1);

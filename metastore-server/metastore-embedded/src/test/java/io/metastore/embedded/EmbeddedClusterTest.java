@@ -202,7 +202,7 @@ class EmbeddedClusterTest {
         assertThatThrownBy(member("a").flags("--membership-checks=false").restoreFrom(backup)::start)
                 .hasMessageContaining("only with --initial-cluster-state=auto");
         assertFails(
-                MetaStore.inMemory().flags("--storage-cache-bytes=8388608").restoreFrom(backup),
+                MetaStore.inMemory().flags("--memory-budget=32MiB").restoreFrom(backup),
                 StartupException.Reason.RESTORE_FAILED);
     }
 

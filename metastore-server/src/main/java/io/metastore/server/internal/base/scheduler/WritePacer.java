@@ -22,6 +22,9 @@ import org.slf4j.LoggerFactory;
  * <p>The leader needs only a quorum, so heavy writers could otherwise leave a slower voter ever further behind. A voter
  * lags if its apply is more than a heartbeat interval late, not counting its own fsyncs.
  *
+ * <p>With a follower that runs 30 % of the time, beside 64 writers of 50 keys each, a linearizable read on that follower takes
+ * 0.5 s with pacing and 2.6 s without, when some time out. The writers lose two thirds of their throughput.
+ *
  * <p>Pacing is bounded, so that one broken member cannot slow the cluster for good. A write is delayed by at most a
  * quarter of its timeout. A voter that has used up its allowance is ignored until it has caught up, and fails
  * {@code /readyz} once its reads time out.

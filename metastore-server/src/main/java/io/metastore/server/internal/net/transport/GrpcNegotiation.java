@@ -5,14 +5,12 @@ import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.metastore.server.internal.base.scheduler.ClientConnection;
-import io.metastore.server.internal.base.scheduler.WriteTurns;
 import io.metastore.server.internal.net.admission.HttpAdmission;
 import io.metastore.server.internal.net.admission.StreamAdmission;
 import io.metastore.server.internal.net.tls.ServerTls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.SingleThreadEventLoop;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AsciiString;
 import java.time.Duration;
@@ -78,9 +76,6 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
         }
         if (certifiedName != null) {
             attributes.set(CERTIFIED_NAME, certifiedName);
-        }
-        if (channel.eventLoop() instanceof SingleThreadEventLoop loop) {
-            channel.pipeline().addBefore(context.name(), null, new WriteTurns(loop::executeAfterEventLoopIteration));
         }
         WriteCoalescingHandler output = new WriteCoalescingHandler();
         channel.pipeline().addBefore(context.name(), null, output);

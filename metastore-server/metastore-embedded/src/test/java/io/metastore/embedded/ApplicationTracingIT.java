@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Checks that the packaged jar works with an OpenTelemetry that is not relocated. */
 @Timeout(60)
+@SuppressWarnings("try") // resources are held for their effect, or closed early
 class ApplicationTracingIT {
     private final CompletableFuture<ReadableSpan> put = new CompletableFuture<>();
     private final Queue<ReadableSpan> started = new ConcurrentLinkedQueue<>();

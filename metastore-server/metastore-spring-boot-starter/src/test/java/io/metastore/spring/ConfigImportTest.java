@@ -32,6 +32,7 @@ import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 
 @Timeout(120)
+@SuppressWarnings("try") // resources are held for their effect, or closed early
 class ConfigImportTest {
     private static final String IMPORT = "spring.config.import=metastore:config/";
     private static TestCluster cluster;

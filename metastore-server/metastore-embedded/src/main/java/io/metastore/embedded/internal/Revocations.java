@@ -39,6 +39,7 @@ final class Revocations {
         check(awaited);
     }
 
+    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
     void onFinished(CompletableFuture<Void> awaited) {
         synchronized (this) {
             pending.remove(awaited);

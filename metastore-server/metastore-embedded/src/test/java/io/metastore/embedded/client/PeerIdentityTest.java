@@ -44,6 +44,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** The client must know which server, and which cluster, is behind each address. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("long")
+@SuppressWarnings("try") // resources are held for their effect, or closed early
 class PeerIdentityTest {
     private final BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
 

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+@SuppressWarnings("try") // resources are held for their effect, or closed early
 class WriteOnlyUserTest {
     @Test
     void registrationNeedsNoReadPermission() throws Exception {

@@ -132,8 +132,14 @@ class ReadCostTest {
         Consumer<Store> get = s -> s.fixture.get("large", 0);
         store.fixture.put("large", "a".repeat(1 << 20));
 
-        assertThat(store.cost(get)).isGreaterThan(store.cost(get));
+        RangeQuery query = RangeQuery.of(KeyRange.ofKey(Key.of("large")), 0);
+
+        assertThat(store.fixture.mvcc.rangeIfHot(query)).isNull();
+        assertThat(store.cost(get)).isPositive();
+        assertThat(store.cost(get)).isZero();
+        assertThat(store.fixture.mvcc.rangeIfHot(query)).isNotNull();
         store.fixture.put("large", "b".repeat(1 << 20));
+        assertThat(store.fixture.mvcc.rangeIfHot(query)).isNull();
         assertThat(store.fixture.get("large", 0).getKvs(0).getValue().byteAt(0)).isEqualTo((byte) 'b');
     }
 

@@ -47,11 +47,11 @@ final class CacheShard {
     }
 
     /**
-     * Returns the version with its value. Null on a miss, or if it is in the spill file, the file
-     * is currently slow and the caller must not block.
+     * Returns the version with its value, or without it if the value is too large for this cache. Null on a miss, or if
+     * it is in the spill file, the file is currently slow and the caller must not block.
      */
     @Nullable
-    KeyVersion get(Key key, int hash, boolean mayWait) {
+    KeyVersion get(Key key, int hash, boolean mayWait, History history) {
         byte[] bytes = key.bytes();
         long spilled;
         int stamp;
@@ -60,12 +60,15 @@ final class CacheShard {
             int position = records.find(bytes, hash);
             if (position != KeyedBytes.NONE) {
                 records.touch(position);
-                if (!hasValue(position)) {
+                byte[] payload = records.payload(position);
+                KeyVersion version = hasValue(position)
+                        ? CurrentRecord.decodeWhole(key, payload, 0, payload.length)
+                        : CurrentRecord.decodeNumbers(key, payload, 0, payload.length, history);
+                if (!version.isFull() && takes(bytes.length, version.keyValueLength())) {
                     return missedMemory(null, mayWait);
                 }
                 lookups.count(Cache.RECORD, true);
-                byte[] payload = records.payload(position);
-                return CurrentRecord.decodeWhole(key, payload, 0, payload.length);
+                return version;
             }
             spilled = region == null ? SpillRegion.NONE : region.find(hash);
             stamp = stamps.get(stripe(hash));

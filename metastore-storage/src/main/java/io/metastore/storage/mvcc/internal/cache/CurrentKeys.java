@@ -85,6 +85,7 @@ public final class CurrentKeys {
         if (!isWhole) {
             KeyVersion slim = CurrentRecord.decodeNumbers(key, stored, 0, stored.length, history);
             if (!cache.takes(key, slim.keyValueLength())) {
+                cache.offer(key, stored, stamp);
                 return slim;
             }
             stored = history.stored(slim);

@@ -49,12 +49,12 @@ public final class RecordCache implements AutoCloseable {
     }
 
     /**
-     * The newest version with its value, possibly a tombstone; null on a miss. May read the spill
-     * file.
+     * The newest version, possibly a tombstone; null on a miss. It lacks its value only if that is too large for this
+     * cache. May read the spill file.
      */
     public @Nullable KeyVersion get(Key key) {
         int hash = KeyedBytes.hash(key.bytes());
-        return part(hash).get(key, hash, true);
+        return part(hash).get(key, hash, true, history);
     }
 
     /**
@@ -64,7 +64,7 @@ public final class RecordCache implements AutoCloseable {
     @Nullable
     KeyVersion getIfQuick(Key key) {
         int hash = KeyedBytes.hash(key.bytes());
-        return part(hash).get(key, hash, false);
+        return part(hash).get(key, hash, false, history);
     }
 
     /**

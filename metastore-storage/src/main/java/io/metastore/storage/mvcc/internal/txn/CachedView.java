@@ -21,24 +21,31 @@ public record CachedView(
         ReadTxn txn, long revision, @Nullable KeyVersion single) implements VersionSource {
     /** Larger range responses are built on the read pool. */
     private static final int MAX_RANGE_BYTES = 256 << 10;
+    /** One cached value needs no building. Copying it costs the event loop less than sending it does. */
+    private static final int MAX_VALUE_BYTES = 2 << 20;
 
     /** Returns null if the query needs the engine or is too large. */
     public static @Nullable RangeResult tryRead(ReadTxn txn, RangeQuery query) {
         long current = txn.revision();
         long revision = query.revision() <= 0 ? current : query.revision();
-        if (query.range().isSingleKey()) {
-            KeyVersion newest = query.countOnly()
-                    ? null
-                    : txn.keys().newestIfHot(query.range().start());
-            return newest == null || newest.modRevision() > revision
-                    ? null
-                    : new RangeReader(query, new CachedView(txn, revision, newest), 0, Long.MAX_VALUE).read(current);
-        }
-        if (revision < current) {
-            return null; // The cost of counting at an old revision has no small bound.
-        }
-        long maxBytes = Math.min(MAX_RANGE_BYTES, txn.config().maxReadBytes());
         try {
+            if (query.range().isSingleKey()) {
+                KeyVersion newest = query.countOnly()
+                        ? null
+                        : txn.keys().newestIfHot(query.range().start());
+                return newest == null || newest.modRevision() > revision || newest.keyValueLength() > MAX_VALUE_BYTES
+                        ? null
+                        : new RangeReader(
+                                        query,
+                                        new CachedView(txn, revision, newest),
+                                        0,
+                                        txn.config().maxReadBytes())
+                                .read(current);
+            }
+            if (revision < current) {
+                return null; // The cost of counting at an old revision has no small bound.
+            }
+            long maxBytes = Math.min(MAX_RANGE_BYTES, txn.config().maxReadBytes());
             return new RangeReader(query, new CachedView(txn, revision, null), 0, maxBytes).read(current);
         } catch (WouldBlockException | ResponseTooLargeException needsSlowPath) {
             return null;

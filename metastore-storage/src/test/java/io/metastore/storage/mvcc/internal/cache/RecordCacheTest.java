@@ -71,7 +71,7 @@ class RecordCacheTest {
         RecordHeader record =
                 new RecordHeader(Long.MAX_VALUE, 7, RecordHeader.Kind.UPDATE, 1L << 40, 3, 1_500_000, 99_000);
         cache.written(KeyVersion.ofNumbers(key, record, 1L << 33, 1L << 50, Long.MIN_VALUE, history));
-        assertThat(cache.get(key)).isNull();
+        assertThat(cache.get(key).isFull()).as("too large for this cache").isFalse();
         KeyVersion numbers = cache.numbers(key);
         assertThat(numbers.record()).isEqualTo(record);
         assertThat(numbers.createRevision()).isEqualTo(1L << 33);

@@ -1,11 +1,13 @@
 package io.metastore.storage.engine;
 
+import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.TableProperties;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,12 +48,14 @@ final class HistoryCompression {
     private final long largeBytes;
     private final int dictionaryBytes;
     private final long fileBytes;
+    private final long cacheBytes;
     private final AtomicLong bytesUntilCheck = new AtomicLong();
     private volatile boolean finished;
 
     HistoryCompression(RocksDB db, ColumnFamilyHandle history, EngineConfig config, long largeBytes) {
         this.dictionaryBytes = config.nativeBytes() < MIN_ENGINE_BYTES_FOR_DICTIONARIES ? 0 : DICTIONARY_BYTES;
         this.fileBytes = Math.max(RocksFamilies.MIN_FILE_BYTES, RocksFamilies.fileBytes(config) / FILE_DIVISOR);
+        this.cacheBytes = config.nativeBytes() - config.blobCacheBytes() - config.writeBufferBytes();
         this.db = db;
         this.history = history;
         this.largeBytes = largeBytes;
@@ -60,6 +64,19 @@ final class HistoryCompression {
     /** Whether history files may have dictionaries. Known from the first write. */
     boolean isLarge() {
         return finished;
+    }
+
+    /**
+     * Whether a scan of the history should cache its blocks. A scan that exceeds the cache only evicts its own blocks, which
+     * costs a quarter of its time. But without the cache, RocksDB would read a file's dictionary again for every block.
+     */
+    boolean scanFillsCache() throws RocksDBException {
+        if (isLarge()) {
+            return true;
+        }
+        Collection<TableProperties> files = db.getPropertiesOfAllTables(history).values();
+        return files.stream().anyMatch(file -> "ZSTD".equals(file.getCompressionName()))
+                || files.stream().mapToLong(TableProperties::getRawValueSize).sum() <= cacheBytes;
     }
 
     /** The database must be open. */

@@ -1,6 +1,7 @@
 package io.metastore.storage.engine;
 
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.PerfLevel;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -44,6 +45,8 @@ final class RocksCursor implements Cursor {
             RocksDatabase.handleOpened();
             options.setIterateUpperBound(upper);
         }
+        // By default RocksDB counts each comparison and step in thread-local storage. Nothing reads those counters.
+        database.db.setPerfLevel(PerfLevel.DISABLE);
         iterator = database.db.newIterator(database.family(bucket), options);
         RocksDatabase.handleOpened();
     }

@@ -20,6 +20,8 @@ final class RocksSnapshot implements EngineSnapshot {
     private final RocksDatabase database;
     private final Snapshot snapshot;
     private final AtomicBoolean released = new AtomicBoolean();
+    /** Null until the history is read. */
+    private volatile @Nullable Boolean historyFillsCache;
 
     /**
      * The caller holds the guard.
@@ -90,13 +92,27 @@ final class RocksSnapshot implements EngineSnapshot {
     }
 
     /**
-     * A scan leaves the cache alone, except in the history: RocksDB would read a file's dictionary again for every block.
-     * Blocks that are read once stay out of the cache's high-priority pool, so they do not displace hot ones.
+     * A scan leaves the cache alone, except perhaps in the history. Blocks that are read once stay out of the cache's
+     * high-priority pool, so they do not displace hot ones.
      */
     private ReadOptions readOptions(Bucket bucket) {
         if (released.get()) {
             throw new EngineException("the snapshot is closed, or the state was replaced");
         }
-        return new ReadOptions().setSnapshot(snapshot).setFillCache(bucket == Bucket.REV);
+        boolean fillCache = bucket == Bucket.REV && historyFillsCache();
+        return new ReadOptions().setSnapshot(snapshot).setFillCache(fillCache);
+    }
+
+    private boolean historyFillsCache() {
+        Boolean fills = historyFillsCache;
+        if (fills == null) {
+            try {
+                fills = database.compression.scanFillsCache();
+            } catch (RocksDBException failure) {
+                throw engine.unread(failure);
+            }
+            historyFillsCache = fills;
+        }
+        return fills;
     }
 }

@@ -32,8 +32,12 @@ class ScanCostTest {
 
     /** Writes history files with dictionaries, which RocksDB moves to the bottom level without rewriting them. */
     private static void fill(RocksDatabase database) throws RocksDBException {
+        new HistoryCompression(database.db, database.family(Bucket.REV), EngineConfig.DEFAULT, 0).written(1);
+        writeHistory(database);
+    }
+
+    private static void writeHistory(RocksDatabase database) throws RocksDBException {
         ColumnFamilyHandle history = database.family(Bucket.REV);
-        new HistoryCompression(database.db, history, EngineConfig.DEFAULT, 0).written(1);
         Random random = new Random(1);
         byte[] value = new byte[3000];
         try (FlushOptions flush = new FlushOptions()) {
@@ -70,6 +74,20 @@ class ScanCostTest {
 
             assertThat(records).isEqualTo(RECORDS);
             assertThat(bytesRead() - before).isLessThan(engine.bytesUsed() * 5 / 4);
+        }
+    }
+
+    @Test
+    void scanSkipsOnlyACacheThatIsTooSmallAndHoldsNoDictionaries() throws Exception {
+        try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
+            HistoryCompression small = new HistoryCompression(
+                    database.db, database.family(Bucket.REV), EngineConfig.ofNativeBytes(8 << 20), Long.MAX_VALUE);
+            writeHistory(database);
+            assertThat(database.compression.scanFillsCache()).isTrue();
+            assertThat(small.scanFillsCache()).isFalse();
+
+            fill(database);
+            assertThat(small.scanFillsCache()).isTrue();
         }
     }
 

@@ -8,8 +8,13 @@ final class CrcPart {
     private static final int POLYNOMIAL = 0x82F63B78;
 
     private static final int X_TO_THE_8 = 1 << 23;
+    private static final int SHORT_BYTES = 256;
 
     private final CRC32C crc = new CRC32C();
+    /** Collects short inputs, because the CRC is several times faster per byte on long ones. */
+    private final byte[] pending = new byte[4 << 10];
+
+    private int pendingBytes;
     private long length;
 
     void update(byte[] bytes) {
@@ -17,12 +22,24 @@ final class CrcPart {
     }
 
     void update(byte[] bytes, int offset, int count) {
-        crc.update(bytes, offset, count);
         length += count;
+        if (count > SHORT_BYTES || pendingBytes + count > pending.length) {
+            flush();
+            crc.update(bytes, offset, count);
+        } else {
+            System.arraycopy(bytes, offset, pending, pendingBytes, count);
+            pendingBytes += count;
+        }
+    }
+
+    private void flush() {
+        crc.update(pending, 0, pendingBytes);
+        pendingBytes = 0;
     }
 
     /** The CRC of a stream with the CRC {@code before}, followed by this part: {@code before * x^(8 * length) + crc}. */
     int after(int before) {
+        flush();
         int shifted = before;
         int power = X_TO_THE_8;
         for (long left = length; left != 0; left >>>= 1) {

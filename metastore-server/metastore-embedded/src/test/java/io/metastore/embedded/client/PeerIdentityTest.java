@@ -197,7 +197,6 @@ class PeerIdentityTest {
     }
 
     @Test
-    @SuppressWarnings("try") // closing the seed is the fault
     void failsOverToAnAdvertisedUrlOnlyWithinItsCluster() throws Exception {
         try (MetaStore stranger = start();
                 Relay advertised = new Relay(urlOf(stranger));

@@ -35,16 +35,17 @@ final class ScanPage implements Page, Scan {
 
     static CompletableFuture<ScanPage> first(Rpc rpc, Query query) {
         Keys keys = rpc.namespace().select(query);
-        return fetch(rpc.inTrace(), query, keys, query.pageSize()).thenApply(page -> {
-            rpc.runtime().scanOrigins().record(keys, page.revision, page.clusterId());
-            return page;
-        });
+        return fetch(rpc.inTrace(), query, keys, query.order() == Query.Order.KEY ? query.pageSize() : query.limit())
+                .thenApply(page -> {
+                    rpc.runtime().scanOrigins().record(keys, page.revision, page.clusterId());
+                    return page;
+                });
     }
 
     private static CompletableFuture<ScanPage> fetch(Rpc rpc, Query query, Keys keys, int limit) {
         boolean isPaged = query.order() == Query.Order.KEY;
         RangeRequest.Builder request = keys.range()
-                .setLimit(isPaged ? limit : query.limit())
+                .setLimit(limit)
                 .setRevision(query.revision())
                 .setKeysOnly(query.isKeysOnly())
                 .setSerializable(query.isSerializable());
@@ -57,9 +58,17 @@ final class ScanPage implements Page, Scan {
         }
         return rpc.call(KVGrpc.getRangeMethod(), request.build())
                 .thenApply(response -> new ScanPage(rpc, query, limit, response))
+                .thenCompose(page -> isPaged ? CompletableFuture.completedFuture(page) : page.filled(keys))
                 .exceptionallyCompose(failure -> isPaged && limit > 1 && Errors.isTooLarge(failure)
                         ? fetch(rpc, query, keys, Math.max(1, limit / SHRINK_FACTOR))
                         : CompletableFuture.failedFuture(failure));
+    }
+
+    /** A sorted query has no next page, so it is repeated if markers have taken the places of keys. */
+    private CompletableFuture<ScanPage> filled(Keys keys) {
+        return response.getMore() && entries().size() < query.limit()
+                ? fetch(rpc.inTrace(), query, keys, 2 * limit)
+                : CompletableFuture.completedFuture(this);
     }
 
     private CompletableFuture<ScanPage> fetchNext() {
@@ -85,7 +94,8 @@ final class ScanPage implements Page, Scan {
 
     @Override
     public List<KeyValue> entries() {
-        return rpc.namespace().all(response);
+        List<KeyValue> all = rpc.namespace().all(response);
+        return all.subList(0, Math.min(all.size(), query.limit()));
     }
 
     @Override

@@ -182,6 +182,9 @@ abstract class TransactContract {
                 assertThat(List.of(events.take().key(), events.take().key())).containsExactly("team-a/count", "team-b");
                 assertThat(root.count(Query.prefix("t"))).as("with the marker").isEqualTo(3);
                 assertThat(root.read(Query.prefix("t").inPagesOf(1))).hasSize(2);
+                assertThat(root.read(Query.prefix("t").oldest(1)))
+                        .extracting(KeyValue::key)
+                        .containsExactly("team-a/count");
                 assertThat(root.<Boolean>transact(tx -> {
                             tx.put("count", tx.getPrefix("t").size());
                             return true;

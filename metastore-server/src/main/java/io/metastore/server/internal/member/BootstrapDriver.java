@@ -180,7 +180,7 @@ public final class BootstrapDriver implements AutoCloseable {
         boolean hasData = data.hasLog() || (data.isFounded() && !data.marks().isNew());
         Decision decision = decide(loop);
         if (hasData || decision.bootstrap().founders().isEmpty()) {
-            LOG.info("not restoring the backup, because this member or its cluster has data dir={}", config.dataDir());
+            LOG.info("the backup is not needed, because this member or its cluster has data dir={}", config.dataDir());
             return decision;
         }
         if (Files.exists(data.state())) {

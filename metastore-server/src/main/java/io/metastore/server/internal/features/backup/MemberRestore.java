@@ -127,7 +127,8 @@ record MemberRestore(Settings settings, Progress progress) {
             return false;
         }
         try (var files = Files.list(directory)) {
-            return files.allMatch(DataDirectory.restoreDirectory(directory)::equals);
+            return files.allMatch(
+                    Set.of(DataDirectory.restoreDirectory(directory), directory.resolve("lock"))::contains);
         }
     }
 }

@@ -19,7 +19,7 @@ import io.metastore.server.internal.services.grpc.interceptor.CallChecks;
 import io.metastore.server.internal.services.grpc.watch.WatchCall;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
-import java.net.ConnectException;
+import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.Map;
@@ -49,7 +49,7 @@ class KnownClusterDifferencesTest {
     }
 
     @Test
-    void memberThatWaitsForItsPeersRefusesConnections() throws Exception {
+    void memberThatWaitsForItsPeersIsLiveAndAcceptsConnections() throws Exception {
         int clientPort = FreePorts.next();
         String metrics = "127.0.0.1:" + FreePorts.next();
         try (MetaStoreServer waiting = listing("http://127.0.0.1:" + FreePorts.next())
@@ -62,8 +62,13 @@ class KnownClusterDifferencesTest {
             Eventually.await(LocalCluster.BOUND, () -> "/livez responds", () -> LocalCluster.get(metrics, "/livez")
                     .startsWith("200"));
 
-            assertThatThrownBy(() -> new Socket("127.0.0.1", clientPort).close())
-                    .isInstanceOf(ConnectException.class);
+            Eventually.await(LocalCluster.BOUND, () -> "the client port accepts", () -> {
+                try (Socket socket = new Socket("127.0.0.1", clientPort)) {
+                    return socket.isConnected();
+                } catch (IOException refused) {
+                    return false;
+                }
+            });
             assertThat(start).isNotDone();
         }
     }

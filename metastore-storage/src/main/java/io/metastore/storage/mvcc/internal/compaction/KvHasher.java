@@ -241,6 +241,11 @@ final class KvHasher {
         }
     }
 
+    /** The fault tests plant a bug in this method. */
+    private static void update(CrcPart crc, byte[] stored, int start, int end) {
+        crc.update(stored, start, end - start);
+    }
+
     /** Adds a record to its slice if the hash includes it. */
     private interface Selector {
         void visit(Part part, HistoryWalk walk, RecordHeader record);
@@ -259,7 +264,7 @@ final class KvHasher {
         void add(HistoryWalk walk, RecordHeader record) {
             addBumpUpTo(record.main());
             crc.update(walk.revisionKey());
-            crc.update(walk.stored(), walk.keyValueStart(), walk.keyValueLength());
+            update(crc, walk.stored(), walk.keyValueStart(), walk.keyValueStart() + walk.keyValueLength());
             liveDelta += record.tombstone() ? 0 : 1;
         }
 

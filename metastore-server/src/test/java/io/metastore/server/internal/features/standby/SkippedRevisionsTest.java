@@ -201,6 +201,10 @@ class SkippedRevisionsTest {
             members.start();
             long before = client.put("a", "before");
             awaitExport(before);
+            // An election after m0 had stopped would add an entry that it lacks, and the force would start a second
+            // timeline.
+            members.server(2).close();
+            members.server(1).close();
             members.close();
             members.flags.put(Flag.FORCE_NEW_CLUSTER, "true");
             members.start(IntStream.of(0));

@@ -118,7 +118,8 @@ final class AccessController extends ChannelDuplexHandler {
                     "403 Forbidden: the request's Origin is not listed in --cors\n");
         }
         if (!secured && origins.mayBeRebound(request, name, cors)) {
-            return unknownHost(name);
+            // A list without "*" would refuse the probes and programs that use the member's address.
+            return unknownHost("*," + name);
         }
         String clean = CleanPath.of(path);
         return clean.equals(path)
@@ -126,10 +127,10 @@ final class AccessController extends ChannelDuplexHandler {
                 : redirect(request, clean + request.uri().substring(path.length()));
     }
 
-    private static FullHttpResponse unknownHost(String name) {
+    private static FullHttpResponse unknownHost(String whitelist) {
         return RequestHandler.error(
                 HttpResponseStatus.MISDIRECTED_REQUEST,
-                UNKNOWN_HOST.formatted('"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
+                UNKNOWN_HOST.formatted('"' + whitelist.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
     }
 
     /** An HTTP/2 stream has its own pipeline; the TLS handler is in the connection's pipeline. */

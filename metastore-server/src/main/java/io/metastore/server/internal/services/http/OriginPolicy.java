@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class OriginPolicy {
     private static final String ANY = "*";
     private static final String FETCH_SITE = "Sec-Fetch-Site";
+    private static final String FETCH_MODE = "Sec-Fetch-Mode";
 
     private final Set<String> origins;
     private final Set<String> whitelist;
@@ -62,7 +63,7 @@ public final class OriginPolicy {
         if (origin == null) {
             // A page sends no Origin for an image or a script. A link that the user follows has another mode.
             boolean foreign = "cross-site".equals(site) || "same-site".equals(site);
-            return allowsAny() || !(foreign && "no-cors".equals(request.get("Sec-Fetch-Mode")));
+            return allowsAny() || !(foreign && "no-cors".equals(request.get(FETCH_MODE)));
         }
         if (lists(origin)) {
             return true;
@@ -85,13 +86,17 @@ public final class OriginPolicy {
      * @param cors whether --cors applies to the route
      */
     boolean mayBeRebound(HttpRequest request, String host, boolean cors) {
-        if (ownNames.contains(host) || InetAddresses.isInetAddress(host)) {
+        if (ownNames.contains(host) || InetAddresses.isInetAddress(host) || InetAddresses.isUriInetAddress(host)) {
             return false;
         }
         HttpHeaders headers = request.headers();
+        // A page cannot set this header, and a browser sends it only over TLS or to a loopback name.
+        if (headers.contains(FETCH_MODE)) {
+            return false;
+        }
         String origin = headers.get(HttpHeaderNames.ORIGIN);
         if (origin != null) {
-            return !(cors ? lists(origin) : origins.contains(origin));
+            return !(cors ? lists(origin) : origins.contains(origin)) && !isSafeWebSocket(headers, origin);
         }
         // A page omits Origin only from a GET or HEAD for its own origin. Probes reveal nothing, and need no such
         // check.
@@ -101,6 +106,13 @@ public final class OriginPolicy {
         }
         // Scrapers use any name.
         return (path.equals("/metrics") || path.equals("/debug/vars")) && isFromBrowser(headers);
+    }
+
+    /** A page cannot set the headers of a handshake, and one with an HTTPS origin opens WebSockets only over TLS. */
+    private static boolean isSafeWebSocket(HttpHeaders request, String origin) {
+        boolean browser = isFromBrowser(request)
+                || request.get(HttpHeaderNames.USER_AGENT, "").startsWith("Mozilla/");
+        return request.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY) && (!browser || origin.startsWith("https://"));
     }
 
     /** A browser adds this header to every request, and a page cannot remove it. */

@@ -102,6 +102,45 @@ class ForeignOriginTest {
     }
 
     @Test
+    void programsAndPagesBehindATlsProxyMayUseAnyName(@TempDir Path directory) throws Exception {
+        try (EmbeddedMember member = EmbeddedMember.start(directory, ServerConfig.StorageEngine.MEMORY);
+                RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {
+            Map<String, String> node = Map.of("Host", "store:1", "Accept-Language", "*", "Sec-Fetch-Mode", "cors");
+            assertThat(get(http, "/metrics", node).status()).isEqualTo(200);
+            assertThat(put(http, "/v3", Map.of("Host", "store", "Origin", "https://store", "Sec-Fetch-Mode", "cors")))
+                    .isEqualTo(200);
+            assertThat(put(http, "/v3", Map.of("Host", "[::1]", "Origin", "http://[::1]")))
+                    .isEqualTo(200);
+            // A form on an HTTPS page can post to a rebound name without TLS.
+            assertThat(put(http, "/v3", Map.of("Host", "store", "Origin", "https://store")))
+                    .isEqualTo(421);
+
+            assertThat(handshake(member, "http://store", "Python")).isEqualTo(101);
+            assertThat(handshake(member, "https://store", "Mozilla/5.0")).isEqualTo(101);
+            assertThat(handshake(member, "http://store", "Mozilla/5.0")).isEqualTo(421);
+        }
+    }
+
+    @Test
+    void advisedWhitelistAdmitsThePageAndKeepsTheProbes(@TempDir Path directory) throws Exception {
+        Map<String, String> page = Map.of("Host", "store:1", "Accept-Language", "en");
+        try (EmbeddedMember member = EmbeddedMember.start(directory, ServerConfig.StorageEngine.MEMORY);
+                RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {
+            assertThat(get(http, "/metrics", page).body()).contains("--host-whitelist \"*,store\"");
+        }
+        Map<Flag, String> advised = Map.of(Flag.HOST_WHITELIST, "*,store");
+        try (EmbeddedMember member = EmbeddedMember.start(directory, ServerConfig.StorageEngine.MEMORY, advised);
+                RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {
+            assertThat(get(http, "/metrics", page).status()).isEqualTo(200);
+            assertThat(get(http, "/livez", Map.of("Host", "10.0.0.1:1")).status())
+                    .isEqualTo(200);
+            assertThat(get(http, "/metrics", Map.of("Host", "evil:1", "Accept-Language", "en"))
+                            .status())
+                    .isEqualTo(421);
+        }
+    }
+
+    @Test
     void pageGetsNothingByLoadingAResponseAsAScript(@TempDir Path directory) throws Exception {
         try (EmbeddedMember member = EmbeddedMember.start(directory, ServerConfig.StorageEngine.MEMORY);
                 RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {
@@ -115,6 +154,20 @@ class ForeignOriginTest {
             assertThat(link.status()).isEqualTo(200);
             assertThat(link.headers()).doesNotContainKey("access-control-allow-origin");
             assertThat(get(http, "/version", Map.of()).headers()).containsEntry("access-control-allow-origin", "*");
+        }
+    }
+
+    private static int handshake(EmbeddedMember member, String origin, String userAgent) throws IOException {
+        Map<String, String> headers = Map.of(
+                "Host", "store",
+                "Origin", origin,
+                "User-Agent", userAgent,
+                "Connection", "Upgrade",
+                "Upgrade", "websocket",
+                "Sec-WebSocket-Version", "13",
+                "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==");
+        try (RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {
+            return get(http, "/v3/watch", headers).status();
         }
     }
 

@@ -48,7 +48,9 @@ class ReleasedDataTest {
         "b9518803, ROCKSDB",
         "b9518803, MEMORY",
         "c54203ad, ROCKSDB",
-        "c54203ad, MEMORY"
+        "c54203ad, MEMORY",
+        "29b517be, ROCKSDB",
+        "29b517be, MEMORY"
     })
     void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
         unpack(sample, directory);
@@ -78,7 +80,9 @@ class ReleasedDataTest {
         "b9518803, ROCKSDB",
         "b9518803, MEMORY",
         "c54203ad, ROCKSDB",
-        "c54203ad, MEMORY"
+        "c54203ad, MEMORY",
+        "29b517be, ROCKSDB",
+        "29b517be, MEMORY"
     })
     void standbyOpensWithAllItsDataAndStaysReadOnly(String sample, StorageEngine engine) throws Exception {
         unpack(sample, directory);
@@ -103,7 +107,8 @@ class ReleasedDataTest {
         "1b4791d4, 1b4791d4-backup, ROCKSDB",
         "3f7b0b58, 3f7b0b58-backup, ROCKSDB",
         "b9518803, b9518803-backup, ROCKSDB",
-        "c54203ad, c54203ad-backup, ROCKSDB"
+        "c54203ad, c54203ad-backup, ROCKSDB",
+        "29b517be, 29b517be-backup, ROCKSDB"
     })
     void backupVerifiesAndRestores(String sample, String restored, StorageEngine engine) throws Exception {
         unpack(sample, directory);

@@ -145,7 +145,8 @@ class InspectCommandTest {
         "1b4791d4, ef350d3ba212b611",
         "3f7b0b58, b311dff8476c262f",
         "b9518803, cc55beb3fe2c7a6b",
-        "c54203ad, 23229dc60a3d56bd"
+        "c54203ad, 23229dc60a3d56bd",
+        "29b517be, 2fd04ceede4bd5ab"
     })
     void readsTheDirectoriesOfEarlierReleases(String sample, String history) throws Exception {
         unpack(sample);

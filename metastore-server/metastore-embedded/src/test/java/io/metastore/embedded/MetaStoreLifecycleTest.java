@@ -142,9 +142,9 @@ class MetaStoreLifecycleTest {
     void holdsTheFeatureLevelWithoutAPort() throws Exception {
         try (MetaStore store = MetaStore.inMemory(directory).start()) {
             assertRejected(Reason.INVALID_REQUEST, () -> store.client().admin().holdFeatureLevel(99));
-            assertRejected(Reason.INVALID_REQUEST, () -> store.client().admin().holdFeatureLevel(3));
-            store.client().admin().holdFeatureLevel(4);
-            assertThat(directoryLevel()).isEqualTo(4);
+            assertRejected(Reason.INVALID_REQUEST, () -> store.client().admin().holdFeatureLevel(4));
+            store.client().admin().holdFeatureLevel(5);
+            assertThat(directoryLevel()).isEqualTo(5);
             store.client().admin().releaseFeatureLevel();
             store.client().admin().releaseFeatureLevel();
         }

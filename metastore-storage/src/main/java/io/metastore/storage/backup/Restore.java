@@ -36,7 +36,7 @@ import java.util.function.LongConsumer;
  * etcdutl/snapshot/v3_snapshot.go).
  */
 public final class Restore {
-    /** Each member imports its own state, some with c54203ad, and all must begin with the same profiles. */
+    /** Each member imports its own state, possibly with another release, and all must begin with the same profiles. */
     private static final int IMPORTED_LEVEL = 2;
 
     private static final int LEASES_PER_BATCH = 1 << 14;

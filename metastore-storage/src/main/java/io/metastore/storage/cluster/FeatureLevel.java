@@ -14,19 +14,19 @@ public final class FeatureLevel {
     /** A restore or a force skips revisions without compacting the history before them. */
     public static final int REVISION_GAPS = 5;
 
-    /** A logout ends one simple token on all members. */
-    public static final int LOGOUT = 5;
+    /** The client's reserved keys, and the cluster key. */
+    public static final int RESERVED_KEYS = 6;
 
     /**
      * The lowest level that a member accepts, and that all of its peers support. Stored data can name lower ones. The apply
-     * thread must not use this bound, because c54203ad applies the same log without it.
+     * thread must not use this bound, because a stored log must apply as it did when it was written.
      */
-    public static final int MINIMUM = 4;
+    public static final int MINIMUM = 5;
 
     private FeatureLevel() {}
 
     /** The highest level that this release supports. */
     public static int supported() {
-        return REVISION_GAPS;
+        return RESERVED_KEYS;
     }
 }

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The members' profiles, and the {@link FeatureLevel} and capacity that follow from them. Immutable.
  *
- * <p>A member accepts no level below 4, but that minimum bounds only what it proposes and marks. Stored data can still
+ * <p>A member accepts no level below 5, but that minimum bounds only what it proposes and marks. Stored data can still
  * name levels 1 to 3, an import begins at level 2, and all releases must apply a log alike. The level that the stored
- * profiles give is therefore low until every member has published its profile. Commands of level 4 do not wait for
+ * profiles give is therefore low until every member has published its profile. Commands of level 5 do not wait for
  * that, but the history ID does.
  *
  * <p>The stored profiles can differ between members in data from below level 3, so their row is left out of hashes and

@@ -272,11 +272,6 @@ public sealed interface Command {
         }
 
         @Override
-        public int level() {
-            return FeatureLevel.LOGOUT;
-        }
-
-        @Override
         public String toString() {
             return "LogOut";
         }
@@ -394,11 +389,6 @@ public sealed interface Command {
             return txn.applied();
         }
 
-        @Override
-        public int level() {
-            return step.getFinishSeed().getRevisionGapsCount() > 0 ? FeatureLevel.REVISION_GAPS : FeatureLevel.MINIMUM;
-        }
-
         /** Omits values and password hashes. */
         @Override
         public String toString() {
@@ -440,11 +430,6 @@ public sealed interface Command {
         public Outcome applyTo(StateTxn txn) {
             txn.skipRevisions(after, revision -> clock > revision ? clock : revision + FALLBACK);
             return txn.applied();
-        }
-
-        @Override
-        public int level() {
-            return FeatureLevel.REVISION_GAPS;
         }
     }
 

@@ -345,7 +345,7 @@ public final class StateTxn {
         }
     }
 
-    /** A release below their level knows no gaps, but treats them alike once they are compacted. */
+    /** Stored logs can have a hold below the level of gaps, which compacted them for a release that knew none. */
     void compactGapsIfHeld() {
         long end = keys.gaps().end();
         int held = members.heldLevelNow();

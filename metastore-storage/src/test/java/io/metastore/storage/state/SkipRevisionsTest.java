@@ -63,7 +63,7 @@ class SkipRevisionsTest {
     }
 
     @Test
-    void holdForAnOlderReleaseCompactsEveryGap() {
+    void storedHoldAtLevel4CompactsEveryGap() {
         apply(new Command.SkipRevisions(0, 900));
         hold(FeatureLevel.REVISION_GAPS);
         assertThat(state.store().compactedRevision()).isEqualTo(-1);

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class VoteGuard {
     private static final Logger log = LoggerFactory.getLogger(VoteGuard.class);
 
-    /** A field number that neither jraft nor {@link LeaderCheck} uses. c54203ad ignores it. */
+    /** A field number that neither jraft nor {@link LeaderCheck} uses. */
     private static final int REPORT_FIELD = 1001;
 
     /** Election timeouts for which a peer's log counts as known. A member without a leader campaigns within three. */

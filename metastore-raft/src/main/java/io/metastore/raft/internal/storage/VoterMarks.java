@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It does no I/O and reads no clock. Thread-safe.
  *
- * <p>c54203ad sends no marks and ignores them. A copy that was taken after the lagging member had stopped passes too,
+ * <p>A copy that was taken after the lagging member had stopped passes too,
  * because no running member knows of more. {@code LeaderCheck} then keeps the new leader from overwriting the lost
  * entries.
  */

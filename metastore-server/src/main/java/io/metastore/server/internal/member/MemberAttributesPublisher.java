@@ -3,7 +3,6 @@ package io.metastore.server.internal.member;
 import io.metastore.api.EtcdError;
 import io.metastore.server.config.Version;
 import io.metastore.server.data.StartException;
-import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.state.Command;
@@ -85,16 +84,8 @@ public final class MemberAttributesPublisher {
 
     private void agree(List<Command> commands) throws StartException, InterruptedException {
         while (true) {
-            // An older release may have lowered the level meanwhile.
-            int level = Math.max(FeatureLevel.MINIMUM, members.levels().level());
-            List<Command> allowed = commands.stream()
-                    .filter(command -> command.level() <= level)
-                    .toList();
-            if (allowed.isEmpty()) {
-                return;
-            }
             try {
-                Outcome outcome = submit.apply(allowed).get(ATTEMPT_SECONDS, TimeUnit.SECONDS);
+                Outcome outcome = submit.apply(commands).get(ATTEMPT_SECONDS, TimeUnit.SECONDS);
                 if (outcome instanceof Outcome.Rejected rejected) {
                     if (rejected.error() == EtcdError.MEMBER_NOT_FOUND) {
                         awaitRemoval();

@@ -46,7 +46,7 @@ final class PeerResponses {
         return reports;
     }
 
-    /** Whether the response lacks a field that c54203ad always sends. */
+    /** Whether the response lacks a field that every supported release sends. */
     static boolean isOfOldBuild(MembersResponse response) {
         return !response.hasResponder() || (response.getClusterId() != 0 && !response.hasAppliedIndex());
     }

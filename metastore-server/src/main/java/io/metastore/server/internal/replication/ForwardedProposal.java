@@ -26,7 +26,7 @@ final class ForwardedProposal implements Proposal {
     private final boolean forwarded;
     private final PeerTransport.Reply reply;
 
-    /** @param term the only term in which it may be appended, or {@link #ANY_TERM} */
+    /** @param term the only term in which it may be appended */
     ForwardedProposal(
             ByteBuffer data, List<Command> commands, long term, boolean forwarded, PeerTransport.Reply reply) {
         this.forwarded = forwarded;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the leader append one membership change at a time, so that it checks each against all earlier ones. The check cannot
- * be part of applying the entry, because members that run c54203ad would apply the same log differently. Thread-safe.
+ * be part of applying the entry, because a stored log must apply as it did when it was written. Thread-safe.
  *
  * <p>The removal of a voter also waits until Raft has dropped the previously removed one.
  */

@@ -4,7 +4,6 @@ import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.PeerTransport;
-import io.metastore.raft.Proposal;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.net.peer.PeerNetwork;
@@ -23,9 +22,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ProposalService {
     private static final Logger LOG = LoggerFactory.getLogger(ProposalService.class);
-
-    /** The request is the entry, which the leader may append in any term. c54203ad sends it while a cluster forms. */
-    private static final String IN_ANY_TERM = "Propose";
 
     /** The request is the entry, followed by the only term in which it may be appended, as eight big-endian bytes. */
     static final String IN_TERM = "ProposeInTerm";
@@ -53,9 +49,6 @@ public final class ProposalService {
     public static void register(
             RaftNode raft, PeerNetwork peers, int maxRequestBytes, ProposalGate gate, MembershipOrder membership) {
         ProposalService service = new ProposalService(raft, Proposer.maxEntryBytes(maxRequestBytes), gate, membership);
-        peers.handle(
-                IN_ANY_TERM,
-                (from, body, reply) -> service.handle(from, ByteBuffer.wrap(body), Proposal.ANY_TERM, reply));
         peers.handle(IN_TERM, service::handleInTerm);
     }
 
@@ -72,7 +65,6 @@ public final class ProposalService {
      * retry on the next leader instead of timing out.
      */
     public static void refuseMeanwhile(PeerNetwork peers) {
-        peers.handle(IN_ANY_TERM, (from, body, reply) -> refuse(reply));
         peers.handle(IN_TERM, (from, body, reply) -> refuse(reply));
     }
 
@@ -132,7 +124,7 @@ public final class ProposalService {
 
     private void appendChange(ByteBuffer data, List<Command> commands, long term, PeerTransport.Reply reply) {
         Leadership leader = raft.leadership();
-        if (term != Proposal.ANY_TERM && term != leader.term()) {
+        if (term != leader.term()) {
             refuse(reply);
             return;
         }
@@ -141,7 +133,7 @@ public final class ProposalService {
             reply.failed(refusal);
             return;
         }
-        raft.propose(new ForwardedProposal(data, commands, leader.term(), true, new PeerTransport.Reply() {
+        raft.propose(new ForwardedProposal(data, commands, term, true, new PeerTransport.Reply() {
             @Override
             public void answered(byte[] emptyBody) {
                 reply.answered(emptyBody);

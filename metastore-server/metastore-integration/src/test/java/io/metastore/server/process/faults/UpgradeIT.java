@@ -103,7 +103,7 @@ class UpgradeIT {
     }
 
     @Test
-    void earlierReleaseTreatsSkippedRevisionsAsCompacted() throws Exception {
+    void rollbackKeepsSkippedRevisionsAndTheHistoryBeforeThem() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(current, directory, 1).start()) {
             ProcessMember member = cluster.member(0);
             assertThat(etcdctl(member, "put", "a", "saved", "-w", "fields")).contains("\"Revision\" : 2\n");
@@ -119,6 +119,7 @@ class UpgradeIT {
             new ReleaseChanges(cluster, earlier, current, new Random(seed), () -> {}).rollBack();
 
             assertThat(etcdctl(member, "get", "a", "-w", "fields")).contains(restored + "\n", "saved");
+            assertThat(etcdctl(member, "get", "a", "--rev=2")).contains("saved");
             assertThatThrownBy(() -> etcdctl(member, "get", "a", "--rev=9")).hasMessageContaining("has been compacted");
         }
     }

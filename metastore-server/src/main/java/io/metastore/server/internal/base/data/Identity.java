@@ -26,7 +26,7 @@ public record Identity(long clusterId, long memberId) {
     /** Since format 2, the Raft log identifies members by ID. */
     private static final int OLDEST_FORMAT = 2;
 
-    /** The format of a restored or imported directory until its first start. c54203ad recognizes an unused restore by it. */
+    /** The format of a restored or imported directory until its first start. It identifies an unused restore. */
     public static final int NEVER_STARTED = 2;
 
     public record Stored(Identity identity, int format) {}

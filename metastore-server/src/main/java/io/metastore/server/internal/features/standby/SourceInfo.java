@@ -30,7 +30,7 @@ final class SourceInfo {
     /**
      * The server that has responded.
      *
-     * @param history the hexadecimal ID of its history; null for etcd, c54203ad and a proxy
+     * @param history the hexadecimal ID of its history; null for etcd and a proxy
      */
     record Responder(ResponseHeader header, @Nullable String history) {}
 

@@ -54,7 +54,6 @@ record HttpFrontFactory(
                 health, origins, config.http().gateway() ? gateway::newHandler : null, stats, scrapes::text);
         PeerStatus peerStatus = new PeerStatus(
                 replica,
-                LevelServices.capacityOf(config),
                 () -> metrics.gaugeValue("metastore_backup_age_seconds"),
                 priority::candidacy,
                 threads.pool("peer-status", 1, CONSOLE_QUEUE));

@@ -19,13 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Decides what a restored cluster commits before it first serves, beside its members' attributes. */
 final class RestoredStart {
-    private static final Logger LOG = LoggerFactory.getLogger(RestoredStart.class);
-
     /** How long the first members wait to learn the releases of the others. */
     private static final Duration PEER_WAIT = Duration.ofSeconds(5);
 
@@ -44,21 +40,16 @@ final class RestoredStart {
         if (origin.isEmpty()) {
             return List.of();
         }
+        List<Command> commands = new ArrayList<>();
         LevelRecord older = olderPeers(replica);
-        long after = Origin.skipsAfter(origin.get());
-        boolean mixed = older.getProfilesCount() > 0 || members.levels().level() < FeatureLevel.REVISION_GAPS;
-        if (after > 0 && mixed) {
-            LOG.warn(
-                    "a member of this restored cluster runs an older release, so revisions after the snapshot will repeat;"
-                            + " restart the clients, or restore again with --bump-revision and --mark-compacted revision={}",
-                    after);
-        }
         if (older.getProfilesCount() > 0) {
-            return List.of(new Command.MergeLevels(older));
+            commands.add(new Command.MergeLevels(older));
         }
-        return after > 0 && !mixed && members.clusterVersion().isEmpty()
-                ? List.of(Command.SkipRevisions.at(Instant.now(), after))
-                : List.of();
+        long after = Origin.skipsAfter(origin.get());
+        if (after > 0 && members.clusterVersion().isEmpty()) {
+            commands.add(Command.SkipRevisions.at(Instant.now(), after));
+        }
+        return commands;
     }
 
     /** Profiles for the peers of an older release, which keep the cluster's level down until those publish their own. */

@@ -22,7 +22,7 @@ public class Handshake {
 
     /** Ends each message about a peer that no member can run beside. */
     public static final String OLD_BUILD =
-            "a build older than c54203ad; stop all members, upgrade them, and start them again";
+            "a build older than 29b517be; stop all members, upgrade them, and start them again";
 
     static final String OLD_CALLER = "the caller runs " + OLD_BUILD;
 
@@ -139,7 +139,7 @@ public class Handshake {
         if (caller.toHasServed() && !cluster.remembersServing(caller.from())) {
             return mismatch("member %x does not know that it has served: its data may be gone", self);
         }
-        // c54203ad is the first release that names the URL. An absent history says nothing about the build: data below
+        // Every supported release names the URL. An absent history says nothing about the build: data below
         // feature level 4 has none.
         if (caller.toUrl() == null) {
             return Status.FAILED_PRECONDITION.withDescription(OLD_CALLER);

@@ -1,7 +1,6 @@
 package io.metastore.server.internal.replication.cluster;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.metastore.api.log.Capacity;
 import io.metastore.api.log.LevelRecord;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.net.peer.PeerMethod;
@@ -26,21 +25,17 @@ public final class PeerStatus {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * A member's status. It is sent as four big-endian 8-byte fields, a length-delimited record, the candidacy and the level.
+     * A member's status. It is sent as two big-endian 8-byte fields, 16 unused bytes, a length-delimited record, the
+     * candidacy and the level.
      * A receiver ignores further bytes.
      *
      * @param backupAgeSeconds NaN unless the member writes a continuous backup
-     * @param heap the two heap sizes of the member's capacity, which c54203ad expects
-     * @param levels the member's copy, which c54203ad reads after an import
-     * @param supportedLevel the highest feature level of its release; c54203ad sends none
+     * @param levels the member's copy, which can have a history ID that the caller lacks
+     * @param supportedLevel the highest feature level of its release
      */
     public record Report(
-            long appliedIndex,
-            double backupAgeSeconds,
-            Capacity heap,
-            LevelRecord levels,
-            Candidacy candidacy,
-            int supportedLevel) {
+            long appliedIndex, double backupAgeSeconds, LevelRecord levels, Candidacy candidacy, int supportedLevel) {
+        private static final int UNUSED_BYTES = 16;
         private static final int CANDIDACY_BYTES = 2 * Integer.BYTES + Long.BYTES;
 
         /** The member's leader priority. */
@@ -52,12 +47,15 @@ public final class PeerStatus {
 
             byte[] record = levels.toByteArray();
 
-            return ByteBuffer.allocate(
-                            3 * Long.BYTES + Double.BYTES + 2 * Integer.BYTES + record.length + CANDIDACY_BYTES)
+            return ByteBuffer.allocate(Long.BYTES
+                            + Double.BYTES
+                            + UNUSED_BYTES
+                            + 2 * Integer.BYTES
+                            + record.length
+                            + CANDIDACY_BYTES)
                     .putLong(appliedIndex)
                     .putDouble(backupAgeSeconds)
-                    .putLong(heap.getHeapBytes())
-                    .putLong(heap.getDataBytes())
+                    .put(new byte[UNUSED_BYTES])
                     .putInt(record.length)
                     .put(record)
                     .putInt(candidacy.priority())
@@ -72,13 +70,9 @@ public final class PeerStatus {
             return new Report(
                     fields.getLong(),
                     fields.getDouble(),
-                    Capacity.newBuilder()
-                            .setHeapBytes(fields.getLong())
-                            .setDataBytes(fields.getLong())
-                            .build(),
-                    decodeLevels(fields),
+                    decodeLevels(fields.position(fields.position() + UNUSED_BYTES)),
                     new Candidacy(fields.getInt(), Duration.ofNanos(fields.getLong()), fields.getInt()),
-                    fields.hasRemaining() ? fields.getInt() : FeatureLevel.MINIMUM);
+                    fields.getInt());
         }
 
         private static LevelRecord decodeLevels(ByteBuffer fields) {
@@ -94,19 +88,13 @@ public final class PeerStatus {
     }
 
     private final Replica replica;
-    private final Capacity heap;
     private final DoubleSupplier backupAgeSeconds;
     private final Supplier<Candidacy> candidacy;
 
     /** Starts serving peers' requests. */
     public PeerStatus(
-            Replica replica,
-            Capacity heap,
-            DoubleSupplier backupAgeSeconds,
-            Supplier<Candidacy> candidacy,
-            Executor executor) {
+            Replica replica, DoubleSupplier backupAgeSeconds, Supplier<Candidacy> candidacy, Executor executor) {
         this.replica = replica;
-        this.heap = heap;
         this.backupAgeSeconds = backupAgeSeconds;
         this.candidacy = candidacy;
         replica.peers().handle(STATUS.name(), handler(this::local, executor));
@@ -142,7 +130,6 @@ public final class PeerStatus {
         return new Report(
                 replica.raft().appliedIndex(),
                 backupAgeSeconds.getAsDouble(),
-                heap,
                 replica.state().members().levels().toRecord(),
                 candidacy.get(),
                 FeatureLevel.supported());

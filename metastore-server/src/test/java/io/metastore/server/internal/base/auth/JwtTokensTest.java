@@ -173,7 +173,7 @@ class JwtTokensTest {
         assertThat(caller).isEqualTo(good ? new Caller("u", 3) : null);
     }
 
-    /** etcd and c54203ad sign with other code. */
+    /** etcd signs with other code. */
     @ParameterizedTest
     @CsvSource({
         "RS256, RSA, 1024, SHA256withRSA",

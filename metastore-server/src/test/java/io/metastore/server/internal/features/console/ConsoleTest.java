@@ -10,11 +10,9 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.grpc.Channel;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.config.Flag;
@@ -216,23 +214,6 @@ class ConsoleTest {
         assertThat(post("api/logout", "{}").status()).isEqualTo(401);
         token = "abcdefghijklmnop.3";
         assertThat(query("logout", "{}")).hasToString("{\"ended\":true}");
-    }
-
-    @Test
-    void logoutBelowItsFeatureLevelEndsTheTokenOnThisMemberAndSaysSo() throws Exception {
-        start();
-        var unused = MaintenanceGrpc.newBlockingStub(member.channel())
-                .downgrade(DowngradeRequest.newBuilder()
-                        .setAction(DowngradeRequest.DowngradeAction.ENABLE)
-                        .setVersion("level-4")
-                        .build());
-        AuthFixture auth = new AuthFixture(member.channel()).setUp().enable();
-        token = auth.token("alice", AuthFixture.ALICE_PASSWORD);
-        WatchCall watch = watchKeyA(auth.as(token));
-
-        assertThat(post("api/logout", "{}").body()).contains("needs feature level 5");
-        assertThat(post("api/session", "{}").status()).isEqualTo(401);
-        assertThat(watch.end().getDescription()).isEqualTo(EtcdError.INVALID_AUTH_TOKEN.text());
     }
 
     @Test

@@ -246,7 +246,7 @@ class PeerConnectionsTest {
         }
     }
 
-    /** The headers are those that c54203ad sends, for data with and without a history ID. */
+    /** The headers are those that 29b517be sends, for data with and without a history ID. */
     @ParameterizedTest
     @ValueSource(strings = {"", "\nmetastore-history=committed,a,1,0,0"})
     void acceptsTheHandshakeOfTheOldestSupportedRelease(String history) throws Exception {
@@ -262,7 +262,7 @@ class PeerConnectionsTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "\nmetastore-history=committed,a,1,0,0\nmetastore-applied-index=5"})
     void refusesAnOlderBuildAndNamesTheStep(String headers, @TempDir Path directory) throws Exception {
-        String step = "older than c54203ad; stop all members, upgrade them, and start them again";
+        String step = "older than 29b517be; stop all members, upgrade them, and start them again";
         Path log = directory.resolve("log");
         LogSetup.apply(new LogConfig("info", LogConfig.Format.JSON, List.of(log.toString()), Optional.empty()));
         try {

@@ -87,7 +87,7 @@ class LevelKeeperTest {
         }
     }
 
-    /** c54203ad applies the same log, and must adopt the same identity. */
+    /** A stored log must adopt the identity that it did when it was written. */
     @Test
     void historyAdoptsItsFirstIdentityAfterAllProfilesHaveLevel4() throws Exception {
         try (LevelSimulation cluster = new LevelSimulation(OLD, OLD, 2)) {

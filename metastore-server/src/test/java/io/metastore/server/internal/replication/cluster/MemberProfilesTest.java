@@ -140,17 +140,17 @@ class MemberProfilesTest {
         try (LocalCluster cluster = new LocalCluster(directory, 2, LARGE)) {
             LocalMember leader = cluster.awaitLeader();
             LocalMember follower = cluster.awaitFollower();
-            for (String target : List.of("level-3", "level-99")) {
+            for (String target : List.of("level-4", "level-99")) {
                 assertThatThrownBy(() -> downgrade(leader, DowngradeAction.ENABLE, target))
                         .hasMessageContaining("unsupported feature level");
             }
-            downgrade(leader, DowngradeAction.VALIDATE, "level-4");
+            downgrade(leader, DowngradeAction.VALIDATE, "level-5");
             assertThat(leader.get("/metrics")).contains(holdMetric(0));
 
-            downgrade(leader, DowngradeAction.ENABLE, "level-4");
+            downgrade(leader, DowngradeAction.ENABLE, "level-5");
             cluster.stop(follower);
             LocalMember restarted = cluster.join(follower.name());
-            assertThat(restarted.get("/metrics")).contains(holdMetric(4));
+            assertThat(restarted.get("/metrics")).contains(holdMetric(5));
 
             downgrade(restarted, DowngradeAction.CANCEL, "");
             assertThat(restarted.get("/metrics")).contains(holdMetric(0));

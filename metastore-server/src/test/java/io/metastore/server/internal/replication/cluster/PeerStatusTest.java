@@ -2,14 +2,12 @@ package io.metastore.server.internal.replication.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.api.log.Capacity;
 import io.metastore.api.log.LevelRecord;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.internal.net.peer.PeerException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -28,8 +26,8 @@ class PeerStatusTest {
         queued.forEach(Runnable::run);
 
         assertThat(responses)
-                .containsExactly("0000000000000007" + "4000000000000000" + "0000000000000003" + "0000000000000004"
-                        + "00000000" + "ffffffff" + "0000000000000005" + "00000006" + "00000007");
+                .containsExactly("0000000000000007" + "4000000000000000" + "00".repeat(16) + "00000000" + "ffffffff"
+                        + "0000000000000005" + "00000006" + "00000007");
     }
 
     @Test
@@ -46,15 +44,10 @@ class PeerStatusTest {
         LevelRecord levels = LevelRecord.newBuilder()
                 .addProfiles(MemberProfile.newBuilder().setMemberId(9))
                 .build();
-        PeerStatus.Report report = new PeerStatus.Report(
-                1, 2, Capacity.getDefaultInstance(), levels, new Candidacy(-3, Duration.ofSeconds(4), 2), 7);
+        PeerStatus.Report report = new PeerStatus.Report(1, 2, levels, new Candidacy(-3, Duration.ofSeconds(4), 2), 7);
         byte[] body = report.encode();
 
         assertThat(PeerStatus.Report.decode(body)).isEqualTo(report);
-        assertThat(PeerStatus.Report.decode(Arrays.copyOf(body, body.length - Integer.BYTES))
-                        .supportedLevel())
-                .as("a report of c54203ad")
-                .isEqualTo(4);
     }
 
     private void request(Executor executor) {
@@ -62,10 +55,6 @@ class PeerStatusTest {
                         () -> new PeerStatus.Report(
                                 appliedIndex,
                                 2,
-                                Capacity.newBuilder()
-                                        .setHeapBytes(3)
-                                        .setDataBytes(4)
-                                        .build(),
                                 LevelRecord.getDefaultInstance(),
                                 new Candidacy(-1, Duration.ofNanos(5), 6),
                                 7),

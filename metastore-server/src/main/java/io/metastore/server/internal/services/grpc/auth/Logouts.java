@@ -29,8 +29,8 @@ public final class Logouts {
     }
 
     /**
-     * Ends the token in an {@code Authorization} header. Without a quorum, or below the command's feature level, the result
-     * fails and only this member ends the token and its streams.
+     * Ends the token in an {@code Authorization} header. Without a quorum, the result fails and
+     * only this member ends the token and its streams.
      *
      * @return false for a JWT, which stays valid until it expires
      */

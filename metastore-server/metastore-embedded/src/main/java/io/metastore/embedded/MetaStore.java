@@ -2,9 +2,10 @@ package io.metastore.embedded;
 
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.RemoteClient;
-import io.metastore.embedded.internal.ClientMetrics;
-import io.metastore.embedded.internal.ClientRuntime;
-import io.metastore.embedded.internal.Errors;
+import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.calls.ClientMetrics;
+import io.metastore.embedded.internal.calls.ClientRuntime;
+import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.member.Join;
 import io.metastore.embedded.internal.member.LocalMember;
 import io.metastore.embedded.internal.member.LocalRouter;
@@ -66,10 +67,10 @@ public final class MetaStore implements AutoCloseable {
             runtime.repeat(TOUCH_INTERVAL, temporary::touch);
         }
         List<LocalMember> members = List.of(member);
-        MetaStoreClient unobserved = runtime.newClient(new LocalRouter(() -> members, null));
+        MetaStoreClient unobserved = Clients.inProcess(runtime, new LocalRouter(() -> members, null));
         this.metrics = sink == null ? null : new ClientMetrics(sink, runtime, unobserved::connectionState);
         LocalRouter router = new LocalRouter(() -> members, metrics);
-        this.client = runtime.newClient(traces ? TracingRouter.of(router) : router);
+        this.client = Clients.inProcess(runtime, traces ? TracingRouter.of(router) : router);
         this.terminated = member.server().whenTerminated().handle((done, failure) -> {
             release();
             if (failure != null) {

@@ -1,6 +1,6 @@
 package io.metastore.embedded.client;
 
-import io.metastore.embedded.internal.TxnReads;
+import io.metastore.embedded.internal.keys.TxnReads;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;

@@ -13,6 +13,12 @@ import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
+import io.metastore.embedded.internal.calls.ClientRuntime;
+import io.metastore.embedded.internal.calls.Futures;
+import io.metastore.embedded.internal.calls.Rpc;
+import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.keys.ScanPage;
+import io.metastore.embedded.internal.locks.Acquisition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -21,13 +27,15 @@ import java.util.function.Consumer;
 
 /** Completes each call on a client thread. */
 final class AsyncClient implements AsyncMetaStoreClient {
+    private final Session session;
     private final Rpc rpc;
     private final KvCalls kv;
     private final Duration lockTtl;
 
-    AsyncClient(Rpc rpc, Duration lockTtl) {
-        this.rpc = rpc;
-        this.kv = new KvCalls(rpc);
+    AsyncClient(Session session, Duration lockTtl) {
+        this.session = session;
+        this.kv = session.kv();
+        this.rpc = kv.rpc();
         this.lockTtl = lockTtl;
     }
 
@@ -61,12 +69,12 @@ final class AsyncClient implements AsyncMetaStoreClient {
 
     @Override
     public CompletableFuture<Boolean> delete(String key) {
-        return deliver(kv.delete(rpc.namespace().single(key)).thenApply(deleted -> deleted > 0));
+        return deliver(kv.delete(kv.namespace().single(key)).thenApply(deleted -> deleted > 0));
     }
 
     @Override
     public CompletableFuture<Long> deletePrefix(String prefix) {
-        return deliver(kv.delete(rpc.namespace().prefix(prefix)));
+        return deliver(kv.delete(kv.namespace().prefix(prefix)));
     }
 
     @Override
@@ -76,7 +84,7 @@ final class AsyncClient implements AsyncMetaStoreClient {
 
     @Override
     public CompletableFuture<Page> read(Query query) {
-        return deliver(ScanPage.first(rpc, query));
+        return deliver(ScanPage.first(kv, query));
     }
 
     @Override
@@ -96,47 +104,47 @@ final class AsyncClient implements AsyncMetaStoreClient {
 
     @Override
     public CompletableFuture<Watch> watch(String key, long fromRevision, Consumer<WatchEvent> listener) {
-        return deliver(ResumingWatch.open(rpc, rpc.namespace().single(key), fromRevision, listener));
+        return deliver(session.watches().open(kv.namespace().single(key), fromRevision, listener));
     }
 
     @Override
     public CompletableFuture<Watch> watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener) {
-        return deliver(ResumingWatch.open(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+        return deliver(session.watches().open(kv.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override
     public CompletableFuture<Watch> watchChanges(String key, long fromRevision, Consumer<Change> listener) {
-        return deliver(ResumingWatch.openChanges(rpc, rpc.namespace().single(key), fromRevision, listener));
+        return deliver(session.watches().openChanges(kv.namespace().single(key), fromRevision, listener));
     }
 
     @Override
     public CompletableFuture<Watch> watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
-        return deliver(ResumingWatch.openChanges(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+        return deliver(session.watches().openChanges(kv.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override
     public CompletableFuture<Watch> watchPrefixRevisions(
             String prefix, long fromRevision, Consumer<List<WatchEvent>> listener) {
-        return deliver(ResumingWatch.openRevisions(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+        return deliver(session.watches().openRevisions(kv.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override
     public CompletableFuture<Lease> grantLease(Duration ttl) {
-        return deliver(GrantedLease.grant(rpc, ttl));
+        return deliver(session.leases().grant(rpc, ttl));
     }
 
     @Override
     public CompletableFuture<Lock> lock(String name) {
-        return Acquisition.deliver(Candidate.acquire(rpc, name, "", lockTtl), rpc.runtime()::runListener);
+        return Acquisition.deliver(session.locks().acquire(name, "", lockTtl), rpc.runtime()::runListener);
     }
 
     @Override
     public CompletableFuture<Leadership> campaign(String election, String value) {
-        return Acquisition.deliver(Candidate.acquire(rpc, election, value, lockTtl), rpc.runtime()::runListener);
+        return Acquisition.deliver(session.locks().acquire(election, value, lockTtl), rpc.runtime()::runListener);
     }
 
     @Override
     public CompletableFuture<Optional<String>> leader(String election) {
-        return deliver(Candidate.leader(rpc, election));
+        return deliver(session.locks().leader(election));
     }
 }

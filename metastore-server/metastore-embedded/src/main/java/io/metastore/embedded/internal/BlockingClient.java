@@ -1,7 +1,8 @@
 package io.metastore.embedded.internal;
 
-import static io.metastore.embedded.internal.Futures.await;
-import static io.metastore.embedded.internal.Futures.awaitInterruptibly;
+import static io.metastore.embedded.internal.calls.Durations.requirePositive;
+import static io.metastore.embedded.internal.calls.Futures.await;
+import static io.metastore.embedded.internal.calls.Futures.awaitInterruptibly;
 
 import io.metastore.embedded.client.Admin;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
@@ -21,6 +22,14 @@ import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
+import io.metastore.embedded.internal.calls.AdminCalls;
+import io.metastore.embedded.internal.calls.ClientRuntime;
+import io.metastore.embedded.internal.calls.ConnectionStates;
+import io.metastore.embedded.internal.calls.Rpc;
+import io.metastore.embedded.internal.calls.SuppliedLogin;
+import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.keys.ScanPage;
+import io.metastore.embedded.internal.transactions.Transactor;
 import io.metastore.internal.remote.Login;
 import java.time.Duration;
 import java.util.List;
@@ -33,26 +42,21 @@ import org.jspecify.annotations.Nullable;
 
 /** Waits for each call on the caller's thread. It bypasses {@link AsyncClient} to save a thread switch. */
 sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
+    private final Session session;
     private final Rpc rpc;
     private final KvCalls kv;
     private final Duration lockTtl;
 
-    BlockingClient(Rpc rpc, Duration lockTtl) {
-        this.rpc = rpc;
-        this.kv = new KvCalls(rpc);
+    BlockingClient(Session session, Duration lockTtl) {
+        this.session = session;
+        this.kv = session.kv();
+        this.rpc = kv.rpc();
         this.lockTtl = lockTtl;
-    }
-
-    static Duration requirePositive(Duration duration, String name) {
-        if (duration.isNegative() || duration.isZero()) {
-            throw new IllegalArgumentException("the " + name + " must be positive: " + duration);
-        }
-        return duration;
     }
 
     @Override
     public AsyncMetaStoreClient async() {
-        return new AsyncClient(rpc, lockTtl);
+        return new AsyncClient(session, lockTtl);
     }
 
     @Override
@@ -77,22 +81,22 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     private MetaStoreClient withLogin(Login login) {
         return new BlockingClient(
-                Rpc.of(rpc.runtime(), rpc.invoker().withLogin(login)).in(rpc.namespace()), lockTtl);
+                Session.open(new Rpc(rpc.runtime(), rpc.invoker().withLogin(login)), kv.namespace()), lockTtl);
     }
 
     @Override
     public MetaStoreClient withTimeout(Duration timeout) {
-        return new BlockingClient(rpc.withTimeout(requirePositive(timeout, "timeout")), lockTtl);
+        return new BlockingClient(session.with(kv.via(rpc.withTimeout(requirePositive(timeout, "timeout")))), lockTtl);
     }
 
     @Override
     public MetaStoreClient withLockTtl(Duration ttl) {
-        return new BlockingClient(rpc, requirePositive(ttl, "time to live"));
+        return new BlockingClient(session, requirePositive(ttl, "time to live"));
     }
 
     @Override
     public MetaStoreClient withNamespace(String prefix) {
-        return new BlockingClient(rpc.in(rpc.namespace().child(prefix)), lockTtl);
+        return new BlockingClient(session.with(new KvCalls(rpc, kv.namespace().child(prefix))), lockTtl);
     }
 
     @Override
@@ -117,12 +121,12 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public boolean delete(String key) {
-        return await(kv.delete(rpc.namespace().single(key))) > 0;
+        return await(kv.delete(kv.namespace().single(key))) > 0;
     }
 
     @Override
     public long deletePrefix(String prefix) {
-        return await(kv.delete(rpc.namespace().prefix(prefix)));
+        return await(kv.delete(kv.namespace().prefix(prefix)));
     }
 
     @Override
@@ -132,7 +136,7 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public Scan read(Query query) {
-        return await(ScanPage.first(rpc, query));
+        return await(ScanPage.first(kv, query));
     }
 
     @Override
@@ -147,7 +151,7 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {
-        return new Transactor(rpc.inTrace()).run(function);
+        return new Transactor(kv.via(rpc.inTrace()), session.markers()).run(function);
     }
 
     @Override
@@ -157,32 +161,32 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public Watch watch(String key, long fromRevision, Consumer<WatchEvent> listener) {
-        return await(ResumingWatch.open(rpc, rpc.namespace().single(key), fromRevision, listener));
+        return await(session.watches().open(kv.namespace().single(key), fromRevision, listener));
     }
 
     @Override
     public Watch watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener) {
-        return await(ResumingWatch.open(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+        return await(session.watches().open(kv.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override
     public Watch watchChanges(String key, long fromRevision, Consumer<Change> listener) {
-        return await(ResumingWatch.openChanges(rpc, rpc.namespace().single(key), fromRevision, listener));
+        return await(session.watches().openChanges(kv.namespace().single(key), fromRevision, listener));
     }
 
     @Override
     public Watch watchPrefixChanges(String prefix, long fromRevision, Consumer<Change> listener) {
-        return await(ResumingWatch.openChanges(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+        return await(session.watches().openChanges(kv.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override
     public Watch watchPrefixRevisions(String prefix, long fromRevision, Consumer<List<WatchEvent>> listener) {
-        return await(ResumingWatch.openRevisions(rpc, rpc.namespace().prefixOrAll(prefix), fromRevision, listener));
+        return await(session.watches().openRevisions(kv.namespace().prefixOrAll(prefix), fromRevision, listener));
     }
 
     @Override
     public Lease grantLease(Duration ttl) {
-        return await(GrantedLease.grant(rpc, ttl));
+        return await(session.leases().grant(rpc, ttl));
     }
 
     @Override
@@ -192,13 +196,13 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public Lock acquirePermit(String name, int permits) throws InterruptedException {
-        return awaitInterruptibly(Candidate.acquirePermit(rpc, name, permits, lockTtl));
+        return awaitInterruptibly(session.locks().acquirePermit(name, permits, lockTtl));
     }
 
     @Override
     public Optional<Lock> tryAcquirePermit(String name, int permits, Duration wait) throws InterruptedException {
         try {
-            return Optional.of(awaitInterruptibly(Candidate.tryAcquire(rpc, name, permits, lockTtl, wait)));
+            return Optional.of(awaitInterruptibly(session.locks().tryAcquire(name, permits, lockTtl, wait)));
         } catch (CancellationException contended) {
             return Optional.empty();
         }
@@ -206,11 +210,11 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public Leadership campaign(String election, String value) throws InterruptedException {
-        return awaitInterruptibly(Candidate.acquire(rpc, election, value, lockTtl));
+        return awaitInterruptibly(session.locks().acquire(election, value, lockTtl));
     }
 
     @Override
     public Optional<String> leader(String election) {
-        return await(Candidate.leader(rpc, election));
+        return await(session.locks().leader(election));
     }
 }

@@ -1,10 +1,18 @@
 package io.metastore.embedded.internal;
 
+import static io.metastore.embedded.internal.calls.Durations.requirePositive;
 import static java.util.Objects.requireNonNull;
 
 import io.metastore.embedded.client.ConnectionState;
 import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.internal.calls.CallerThread;
+import io.metastore.embedded.internal.calls.ClientMetrics;
+import io.metastore.embedded.internal.calls.ClientRuntime;
+import io.metastore.embedded.internal.calls.ConnectionStates;
+import io.metastore.embedded.internal.calls.EndpointRefresh;
+import io.metastore.embedded.internal.calls.Rpc;
+import io.metastore.embedded.internal.keys.Namespace;
 import io.metastore.embedded.metrics.MetricsSink;
 import io.metastore.internal.remote.ClientTls;
 import io.metastore.internal.remote.Endpoint;
@@ -25,7 +33,7 @@ public final class ConnectedClient extends BlockingClient implements RemoteClien
     private final @Nullable ClientMetrics metrics;
 
     private ConnectedClient(Rpc rpc, FailoverRouter router, @Nullable MetricsSink sink) {
-        super(rpc, ClientRuntime.DEFAULT_LOCK_TTL);
+        super(Session.open(rpc, Namespace.NONE), ClientRuntime.DEFAULT_LOCK_TTL);
         this.runtime = rpc.runtime();
         this.router = router;
         this.states = new ConnectionStates(runtime, router);
@@ -51,7 +59,7 @@ public final class ConnectedClient extends BlockingClient implements RemoteClien
         ClientRuntime runtime = new ClientRuntime();
         FailoverRouter router =
                 FailoverRouter.start(endpoints, tls, serverName, runtime.timer().executor());
-        Rpc rpc = Rpc.of(runtime, new Invoker(router, runtime.timer(), login.apply(runtime), timeout));
+        Rpc rpc = new Rpc(runtime, new Invoker(router, runtime.timer(), login.apply(runtime), timeout));
         if (refreshInterval != null) {
             new EndpointRefresh(rpc, router, endpoints.stream().anyMatch(Endpoint::tls), refreshInterval).run();
         }

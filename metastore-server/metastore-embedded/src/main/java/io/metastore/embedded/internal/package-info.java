@@ -1,4 +1,7 @@
-/** Implementation classes. They are not API and can change in any release. */
+/**
+ * Implementation classes. They are not API and can change in any release. The clients here combine these packages, each of which
+ * uses only those before it: calls, keys, watches, leases, locks and transactions.
+ */
 @NullMarked
 package io.metastore.embedded.internal;
 

@@ -4,7 +4,7 @@ import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
-import io.metastore.embedded.internal.Futures;
+import io.metastore.embedded.internal.calls.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

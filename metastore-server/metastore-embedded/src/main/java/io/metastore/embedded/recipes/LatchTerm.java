@@ -3,7 +3,7 @@ package io.metastore.embedded.recipes;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.Leadership;
 import io.metastore.embedded.client.Lease;
-import io.metastore.embedded.internal.Futures;
+import io.metastore.embedded.internal.calls.Futures;
 import java.util.concurrent.CompletableFuture;
 
 /** A leadership as a {@link LeaderLatch} hands it out. It ends before its lease, which the latch revokes after {@code onLost}. Thread-safe. */

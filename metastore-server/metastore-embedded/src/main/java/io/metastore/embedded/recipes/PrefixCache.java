@@ -8,7 +8,7 @@ import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
-import io.metastore.embedded.internal.ResumingWatch;
+import io.metastore.embedded.internal.watches.ResumingWatch;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

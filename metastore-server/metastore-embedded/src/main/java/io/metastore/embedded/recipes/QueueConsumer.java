@@ -14,7 +14,7 @@ import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
-import io.metastore.embedded.internal.Futures;
+import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.recipes.QueueView.Entry;
 import java.time.Duration;
 import java.util.ArrayList;

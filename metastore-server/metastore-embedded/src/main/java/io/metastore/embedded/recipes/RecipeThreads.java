@@ -1,7 +1,8 @@
 package io.metastore.embedded.recipes;
 
 import io.metastore.embedded.client.AsyncMetaStoreClient;
-import io.metastore.embedded.internal.ClientRuntime;
+import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.calls.ClientRuntime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -18,7 +19,7 @@ final class RecipeThreads implements Executor {
     private final @Nullable ClientRuntime runtime;
 
     RecipeThreads(AsyncMetaStoreClient client) {
-        this.runtime = ClientRuntime.of(client);
+        this.runtime = Clients.runtimeOf(client);
     }
 
     /** Uses the calling thread once the client is closed. */

@@ -6,7 +6,8 @@ import io.metastore.embedded.StartupException;
 import io.metastore.embedded.client.Admin;
 import io.metastore.embedded.client.ClusterMember;
 import io.metastore.embedded.client.MetaStoreClient;
-import io.metastore.embedded.internal.ClientRuntime;
+import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.member.Join;
 import io.metastore.embedded.internal.member.LocalMember;
 import io.metastore.embedded.internal.member.LocalRouter;
@@ -441,7 +442,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     MetaStoreClient newClient(LocalRouter router) {
-        MetaStoreClient anonymous = runtime.newClient(router);
+        MetaStoreClient anonymous = Clients.inProcess(runtime, router);
         return auth ? anonymous.withCredentials(ROOT_USER, ROOT_PASSWORD) : anonymous;
     }
 

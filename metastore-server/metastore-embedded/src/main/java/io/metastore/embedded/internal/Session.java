@@ -1,0 +1,35 @@
+package io.metastore.embedded.internal;
+
+import com.google.common.collect.Comparators;
+import io.metastore.embedded.internal.calls.ClientRuntime;
+import io.metastore.embedded.internal.calls.Rpc;
+import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.keys.Namespace;
+import io.metastore.embedded.internal.leases.Leases;
+import io.metastore.embedded.internal.locks.Locks;
+import io.metastore.embedded.internal.transactions.CommitMarkers;
+import io.metastore.embedded.internal.watches.WatchGroups;
+import io.metastore.embedded.internal.watches.Watches;
+import io.metastore.internal.remote.Invoker;
+
+/** What a client works with. A stream carries one token, so each login has its own. Views with another timeout or namespace share them. */
+record Session(KvCalls kv, WatchGroups watchGroups, Leases leases, CommitMarkers markers) {
+    static Session open(Rpc rpc, Namespace namespace) {
+        Invoker streams = rpc.invoker().withTimeout(Comparators.max(rpc.timeout(), ClientRuntime.DEFAULT_TIMEOUT));
+        WatchGroups watches = new WatchGroups(rpc.runtime(), streams);
+        Leases leases = new Leases(rpc.runtime(), streams);
+        return new Session(new KvCalls(rpc, namespace), watches, leases, new CommitMarkers(watches, leases));
+    }
+
+    Session with(KvCalls view) {
+        return new Session(view, watchGroups, leases, markers);
+    }
+
+    Watches watches() {
+        return new Watches(kv, watchGroups);
+    }
+
+    Locks locks() {
+        return new Locks(watches(), leases);
+    }
+}

@@ -1,0 +1,5 @@
+/** Grants, renews and revokes leases. */
+@NullMarked
+package io.metastore.embedded.internal.leases;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Queues the candidates of locks, semaphores and elections. */
+@NullMarked
+package io.metastore.embedded.internal.locks;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,195 @@
+package io.metastore.embedded.internal.transactions;
+
+import com.google.protobuf.ByteString;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
+import io.metastore.api.rpc.RequestOp;
+import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.MetaStoreException;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.Query;
+import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.Transaction;
+import io.metastore.embedded.internal.calls.Errors;
+import io.metastore.embedded.internal.calls.Futures;
+import io.metastore.embedded.internal.keys.Keys;
+import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.keys.ScanPage;
+import io.metastore.embedded.internal.keys.StoredKeyValue;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Records the reads and writes of one run of a transaction's function. The first read fixes the revision of all others. */
+final class Attempt implements Transaction {
+    private final KvCalls kv;
+    private final Map<String, Optional<KeyValue>> reads = new HashMap<>();
+    private final Set<String> prefixes = new HashSet<>();
+    /** Empty for a deletion. */
+    private final Map<String, Optional<KeyValue>> writes = new LinkedHashMap<>();
+
+    private final List<Condition> required = new ArrayList<>();
+    private long revision;
+    private @Nullable RejectedException failedRead;
+    private boolean finished;
+
+    Attempt(KvCalls kv) {
+        this.kv = kv;
+    }
+
+    @Override
+    public Optional<KeyValue> get(String key) {
+        requireRunning();
+        Optional<KeyValue> written = writes.get(key);
+        return written != null ? written : reads.computeIfAbsent(key, unread -> read(() -> fetch(key)));
+    }
+
+    /** The member has confirmed the revision for the first read, so later ones need no quorum. */
+    private Optional<KeyValue> fetch(String key) {
+        RangeRequest request = kv.namespace()
+                .single(key)
+                .range()
+                .setRevision(revision)
+                .setSerializable(revision != 0)
+                .build();
+        RangeResponse response = Futures.await(kv.rpc().call(KVGrpc.getRangeMethod(), request));
+        revision = revision == 0 ? response.getHeader().getRevision() : revision;
+        return kv.namespace().first(response);
+    }
+
+    @Override
+    public List<KeyValue> getPrefix(String prefix) {
+        requireRunning();
+        Map<String, Optional<KeyValue>> found = new HashMap<>();
+        read(() -> {
+            ScanPage scan =
+                    Futures.await(ScanPage.first(kv, Query.prefix(prefix).atRevision(revision)));
+            revision = scan.revision();
+            scan.forEach(entry -> found.put(entry.key(), Optional.of(entry)));
+            return scan;
+        });
+        prefixes.add(prefix);
+        reads.putAll(found);
+        writes.forEach((key, entry) -> {
+            if (key.startsWith(prefix)) {
+                found.put(key, entry);
+            }
+        });
+        return found.values().stream()
+                .flatMap(Optional::stream)
+                .sorted(Comparator.comparing(KeyValue::keyBytes, Arrays::compareUnsigned))
+                .toList();
+    }
+
+    /** Nothing was sent that could take effect, so every failure is a rejection. */
+    private <T> T read(Supplier<T> request) {
+        try {
+            return request.get();
+        } catch (MetaStoreException failure) {
+            // After a failover, the member can be behind the revision.
+            boolean repeatable = Errors.isTransient(failure)
+                    || failure.reason() == Reason.COMPACTED
+                    || Errors.is(failure, EtcdError.FUTURE_REVISION);
+            RejectedException rejected = new RejectedException(
+                    repeatable ? Reason.UNAVAILABLE : failure.reason(), String.valueOf(failure.getMessage()));
+            failedRead = repeatable ? rejected : failedRead;
+            throw rejected;
+        }
+    }
+
+    @Override
+    public void apply(Op write) {
+        requireRunning();
+        switch (write.kind()) {
+            case GET -> throw new IllegalArgumentException("expected a write, found " + write);
+            case PUT -> writes.put(write.key(), Optional.of(entryOf(write)));
+            case DELETE -> writes.put(write.key(), Optional.empty());
+            case DELETE_PREFIX -> {
+                var unused = Keys.encode(write.key()); // rejects the empty prefix
+                getPrefix(write.key()).forEach(entry -> writes.put(entry.key(), Optional.empty()));
+            }
+        }
+    }
+
+    private KeyValue entryOf(Op put) {
+        long lease = put.keepsLease()
+                ? get(put.key())
+                        .orElseThrow(() -> new RejectedException(
+                                Reason.INVALID_REQUEST, "cannot replace the absent key " + put.key()))
+                        .leaseId()
+                : put.leaseId();
+        return new StoredKeyValue(io.metastore.api.rpc.KeyValue.newBuilder()
+                .setKey(Keys.encode(put.key()))
+                .setValue(ByteString.copyFrom(put.value()))
+                .setLease(lease)
+                .build());
+    }
+
+    @Override
+    public void require(Condition condition) {
+        requireRunning();
+        required.add(condition);
+    }
+
+    private void requireRunning() {
+        if (finished) {
+            throw new IllegalStateException("a transaction is valid only while its function runs");
+        }
+    }
+
+    /** Ends the run. Throws if it must be repeated because a read has failed, even if the function has caught that. */
+    void finish() {
+        finished = true;
+        if (failedRead != null) {
+            throw failedRead;
+        }
+    }
+
+    /** The conditions that are true if no read is outdated. A prefix's own condition cannot notice a deleted key. */
+    List<Condition> unchanged() {
+        List<Condition> conditions = new ArrayList<>();
+        reads.forEach((key, entry) -> conditions.add(
+                Condition.modifiedAt(key, entry.map(KeyValue::modRevision).orElse(0L))));
+        prefixes.forEach(prefix ->
+                conditions.add(Condition.modifiedBefore(prefix, revision + 1).forPrefix()));
+        return conditions;
+    }
+
+    List<Condition> required() {
+        return required;
+    }
+
+    Set<String> writtenKeys() {
+        return writes.keySet();
+    }
+
+    List<RequestOp> operations() {
+        List<RequestOp> operations = new ArrayList<>();
+        writes.forEach((key, entry) -> {
+            Keys stored = kv.namespace().single(key);
+            RequestOp.Builder operation = RequestOp.newBuilder();
+            entry.ifPresentOrElse(
+                    put -> operation.setRequestPut(PutRequest.newBuilder()
+                            .setKey(stored.start())
+                            .setValue(ByteString.copyFrom(put.valueBytes()))
+                            .setLease(put.leaseId())),
+                    () -> operation.setRequestDeleteRange(stored.delete()));
+            operations.add(operation.build());
+        });
+        return operations;
+    }
+}

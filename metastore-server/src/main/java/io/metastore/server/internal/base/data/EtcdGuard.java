@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -27,6 +29,9 @@ final class EtcdGuard {
 
     /** Exists once the placeholder does. Earlier releases left {@code member/wal} empty. */
     private static final String HAS_PLACEHOLDER = "wal-marked";
+
+    /** The placeholder's modification time. A clean-up by age then spares it, as it spares etcd's current segment. */
+    private static final FileTime NEVER_OLD = FileTime.from(Instant.parse("2100-01-01T00:00:00Z"));
 
     private EtcdGuard() {}
 
@@ -87,8 +92,9 @@ final class EtcdGuard {
             if (!Files.exists(member.resolve(HAS_PLACEHOLDER))) {
                 Files.createFile(member.resolve(HAS_PLACEHOLDER));
             }
+            Files.setLastModifiedTime(placeholderIn(member), NEVER_OLD);
         } catch (IOException failure) { // a member must start on a full disk
-            LOG.warn("cannot create member/wal, which k3s and RKE2 look for error={}", failure.toString());
+            LOG.warn("cannot set up member/wal, which k3s and RKE2 look for error={}", failure.toString());
         }
     }
 

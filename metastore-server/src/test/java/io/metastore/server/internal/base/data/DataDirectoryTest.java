@@ -7,7 +7,10 @@ import io.metastore.server.data.StartException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -74,6 +77,18 @@ class DataDirectoryTest {
         }
         Files.createFile(placeholder);
         assertThat(DataDirectory.isReset(directory)).isFalse();
+    }
+
+    @Test
+    void placeholderIsNeverOldAlsoAfterACopyHasResetItsTime() throws Exception {
+        Path placeholder = bootstrap().resolve("wal/placeholder.wal");
+        Instant nextYear = Instant.now().plus(Duration.ofDays(365));
+        assertThat(Files.getLastModifiedTime(placeholder).toInstant()).isAfter(nextYear);
+        Files.setLastModifiedTime(placeholder, FileTime.fromMillis(0));
+
+        DataDirectory.open(directory).close();
+
+        assertThat(Files.getLastModifiedTime(placeholder).toInstant()).isAfter(nextYear);
     }
 
     @Test

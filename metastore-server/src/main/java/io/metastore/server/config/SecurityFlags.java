@@ -37,7 +37,9 @@ final class SecurityFlags {
     private SecurityFlags() {}
 
     static boolean contains(Flag flag) {
-        boolean inGroup = flag.group() == FlagGroup.SECURITY || flag.group() == FlagGroup.AUTH;
+        // Simple tokens protect as well as JWTs do, and Bitnami's chart always sets --auth-token.
+        boolean inGroup =
+                flag.group() == FlagGroup.SECURITY || (flag.group() == FlagGroup.AUTH && flag != Flag.AUTH_TOKEN);
         return (inGroup && flag.effect().kind() != FlagEffect.Kind.NONE) || OTHERS.contains(flag);
     }
 

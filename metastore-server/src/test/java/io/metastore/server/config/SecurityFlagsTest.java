@@ -61,8 +61,16 @@ class SecurityFlagsTest {
 
         assertThatThrownBy(() -> Options.of(arguments, Map.of("ETCD_CLIENT_CERT_AUTH", "true")))
                 .hasMessageContaining("ETCD_CLIENT_CERT_AUTH is ignored because a configuration file is used");
-        Map<String, String> harmless = Map.of("ETCD_CLIENT_CERT_AUTH", "0", "ETCD_NAME", "b", "ETCD_BCRYPT_COST", "11");
-        assertThat(Options.of(arguments, harmless).warnings()).hasSize(3);
+        Map<String, String> harmless = Map.of(
+                "ETCD_CLIENT_CERT_AUTH",
+                "0",
+                "ETCD_NAME",
+                "b",
+                "ETCD_BCRYPT_COST",
+                "11",
+                "ETCD_AUTH_TOKEN",
+                "jwt,priv-key=k");
+        assertThat(Options.of(arguments, harmless).warnings()).hasSize(4);
     }
 
     private static ServerConfig config(String flags) throws Exception {

@@ -517,7 +517,7 @@ public enum Flag {
             BOOL,
             "membership-checks",
             "true",
-            "Found a cluster only once all initial members confirm that they have no data, wait at a peer URL that the cluster does not list,"
+            "Found a cluster only once all initial members confirm that they and their backups have no data, wait at a peer URL that the cluster does not list,"
                     + " and refuse a repeated or unsafe --force-new-cluster."
                     + " Set to false for tools that manage the membership themselves."),
     SNAPSHOT_TRANSFER_MEGABYTES(

@@ -1,5 +1,7 @@
 package io.metastore.server.internal.member;
 
+import io.metastore.api.peer.MembersRequest;
+import io.metastore.api.peer.MembersResponse;
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftSeed;
 import io.metastore.server.config.ConfigException;
@@ -12,17 +14,22 @@ import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
+import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Resume;
 import io.metastore.server.internal.member.BootstrapStep.Start;
+import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.StateMachine;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +49,7 @@ public final class BootstrapDriver implements AutoCloseable {
     private final BootstrapMachine machine;
     private final BootstrapStep first;
     private final boolean knowsPeers;
+    private final boolean emptyInitialMember;
     private DataDirectory data;
 
     private BootstrapDriver(ServerConfig config, DataDirectory data) throws StartException, IOException {
@@ -62,7 +70,10 @@ public final class BootstrapDriver implements AutoCloseable {
                 config.initialCluster().membershipChecks());
         this.knowsPeers = !disk.peers().isEmpty();
         this.machine = new BootstrapMachine(flags, disk);
-        this.first = machine.open();
+        this.emptyInitialMember = flags.isInitialMember() && disk.identity() == null && !disk.used();
+        BootstrapStep opened = machine.open();
+        boolean founds = emptyInitialMember && opened instanceof Resume && !config.joinExisting();
+        this.first = founds && checksBackup() ? machine.waitToFound() : opened;
     }
 
     /**
@@ -132,7 +143,7 @@ public final class BootstrapDriver implements AutoCloseable {
 
     /** Whether neither the flags nor the directory name a peer. The state, which takes longer to open, may still do so. */
     public boolean startsAlone() {
-        return (resumes() || (first instanceof BootstrapStep.Poll && !flags.automatic()))
+        return (resumes() || (first instanceof Poll && !flags.automatic()))
                 && !knowsPeers
                 && !config.joinExisting()
                 && flags.initial().size() == 1;
@@ -143,12 +154,34 @@ public final class BootstrapDriver implements AutoCloseable {
         return data;
     }
 
-    /** Waits without a timeout. */
-    public Decision decide(PollLoop loop) throws StartException, IOException, InterruptedException {
-        if (machine.state() == BootstrapMachine.State.WAITING) {
+    /** A standby gets its keys from its source. */
+    private boolean checksBackup() {
+        return config.backup().isPresent() && config.standby().isEmpty() && flags.checks();
+    }
+
+    /** Searches the continuous backup in the background, and reports the reason not to found that cluster, or an empty text. */
+    public interface BackupSearch {
+        Closeable start(long clusterId, Consumer<String> result) throws IOException;
+    }
+
+    /** Waits without a timeout, also while the continuous backup has the keys of the cluster that it would found. */
+    public Decision decide(PollLoop loop, BackupSearch search)
+            throws StartException, IOException, InterruptedException {
+        if (!checksBackup() || !(emptyInitialMember || first instanceof Poll)) {
+            return decide(loop, first);
+        }
+        machine.backupObjects("reading the backup");
+        try (var unused = search.start(flags.clusterId(), machine::backupObjects)) {
+            return decide(loop, first);
+        }
+    }
+
+    private Decision decide(PollLoop loop, BootstrapStep from)
+            throws StartException, IOException, InterruptedException {
+        if (from instanceof Poll) {
             requireUsableFlags();
         }
-        BootstrapStep step = loop.run(first, machine, "waiting to found or join a cluster");
+        BootstrapStep step = loop.run(from, machine, "waiting to found or join a cluster");
         if (step instanceof Exit exit) {
             exit.mark().store(data, exit.reason());
             throw exit.failure();
@@ -165,7 +198,26 @@ public final class BootstrapDriver implements AutoCloseable {
         if (config.forceNewCluster() && hasData && !forced) {
             warnOfIgnoredFlag();
         }
-        return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), forced);
+        try {
+            return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), forced);
+        } catch (StartException failure) {
+            if (emptyInitialMember && config.joinExisting() && peersWaitToFound(loop)) {
+                return decide(loop, machine.waitToFound());
+            }
+            throw failure;
+        }
+    }
+
+    /** Whether there is no cluster to join because the other initial members need this one's confirmation. */
+    private boolean peersWaitToFound(PollLoop loop) throws InterruptedException {
+        Collection<MembersResponse> peers = PeerDiscovery.askAll(
+                        loop.dialer(),
+                        BootstrapFlags.urlsOf(flags.otherInitialMembers()),
+                        MembersRequest.getDefaultInstance(),
+                        PollLoop.timeout(config),
+                        failure -> {})
+                .values();
+        return !peers.isEmpty() && peers.stream().allMatch(peer -> peer.getClusterId() == 0);
     }
 
     /** Creates a member's files in a data directory that is empty and not locked. */
@@ -178,7 +230,7 @@ public final class BootstrapDriver implements AutoCloseable {
         machine.foundFromBackup();
         // A member whose Raft files are missing is not empty: its state may be the only copy.
         boolean hasData = data.hasLog() || (data.isFounded() && !data.marks().isNew());
-        Decision decision = decide(loop);
+        Decision decision = decide(loop, first);
         if (hasData || decision.bootstrap().founders().isEmpty()) {
             LOG.info("the backup is not needed, because this member or its cluster has data dir={}", config.dataDir());
             return decision;
@@ -259,7 +311,7 @@ public final class BootstrapDriver implements AutoCloseable {
                 && bootstrap.founders().isEmpty()
                 && !restored
                 && !data.marks().isNewlyImported();
-        RunningDriver.Start start = new RunningDriver.Start(empty, alone, joining, restored, forced);
+        RunningDriver.Start start = new RunningDriver.Start(empty, alone, joining, forced);
         List<Member> known = ClusterPeers.union(
                 seat.members(),
                 PeerUrlFile.in(config.dataDir(), seat.identity()).soleFounder());

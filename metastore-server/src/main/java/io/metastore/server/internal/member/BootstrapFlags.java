@@ -69,8 +69,11 @@ record BootstrapFlags(
      * exempt, because no other machine can have been its peer.
      */
     boolean waitsToFound() {
-        boolean local = initial.size() == 1 && hostsOf(self).allMatch("localhost"::equals);
-        return automatic || (mayFound && checks && isInitialMember() && !local);
+        return automatic || (mayFound && checks && isInitialMember() && !(initial.size() == 1 && isLocal(self)));
+    }
+
+    static boolean isLocal(Member member) {
+        return hostsOf(member).allMatch("localhost"::equals);
     }
 
     List<Member> otherInitialMembers() {

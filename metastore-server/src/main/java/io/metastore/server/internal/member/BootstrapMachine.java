@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  *                   with new: it is an initial member, and has no identity
  *          EXITED   it has a stop mark
  *          RUNNING  otherwise
- * WAITING  RUNNING  founds: it has listened for callers, no member of its cluster has data, and each other initial
- *                   member has confirmed that for the same token and member list
+ * WAITING  RUNNING  founds: it has listened for callers, neither a member of its cluster nor its backup has data, and
+ *                   each other initial member has confirmed that for the same token and member list
  *          RUNNING  joins without a leader: its cluster lists its unused identity
  *          JOINING  with auto: exactly one leader of its cluster responds
  *          EXITED   with new: its cluster runs, and has no unused identity for it; or a listed peer has another cluster
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 class BootstrapMachine implements PollLoop.Rules {
-    /** A member dials its peers every second. Members that were added later are known only by these calls. */
+    /** A member dials its peers twice a second. Members that were added later are known only by these calls. */
     static final long LISTEN = 2_000;
 
     /** Exceeds a member's longest connect timeout, for which it can be dialing a former address. */
@@ -90,6 +90,9 @@ class BootstrapMachine implements PollLoop.Rules {
     /** The other member that founds the cluster, if it starts from a backup. */
     private @Nullable String restorer;
 
+    /** Why the continuous backup forbids founding; empty if it does not. */
+    private String backupObjection = "";
+
     private long listeningSince;
     private boolean foundNoData;
     private long joiningClusterId;
@@ -118,6 +121,15 @@ class BootstrapMachine implements PollLoop.Rules {
                 .min(Comparator.naturalOrder())
                 .filter(name -> !name.equals(flags.self().name()))
                 .orElse(null);
+    }
+
+    synchronized void backupObjects(String reason) {
+        backupObjection = reason;
+    }
+
+    /** Makes an empty initial member that {@link #open} has let run wait as with {@code new}. */
+    synchronized BootstrapStep waitToFound() {
+        return keepWaiting(List.of(), "");
     }
 
     /** The first step. */
@@ -205,7 +217,7 @@ class BootstrapMachine implements PollLoop.Rules {
         withData.removeAll(strangers);
         withData.addAll(own.keySet());
         Optional<String> notListened = whyNotListened(responses, now);
-        foundNoData = notListened.isEmpty() && withData.isEmpty();
+        foundNoData = notListened.isEmpty() && withData.isEmpty() && backupObjection.isEmpty();
         if (!withData.isEmpty()) {
             return flags.automatic() ? approach(own, withData) : meet(own, withData);
         }
@@ -228,6 +240,9 @@ class BootstrapMachine implements PollLoop.Rules {
                     List.of(),
                     "this server has met a cluster with data, and none of its members is running. To found a new cluster"
                             + " anyway, move its data directory aside");
+        }
+        if (!backupObjection.isEmpty()) {
+            return keepWaiting(List.of(), backupObjection);
         }
         if (unconfirmed.stream()
                 .map(responses::get)
@@ -282,7 +297,7 @@ class BootstrapMachine implements PollLoop.Rules {
                             + " members could not call it. For a cluster of one, --initial-cluster-state=new needs no peer URL");
         }
         // Several members with new listen later: they wait an election timeout before their first election.
-        long listen = flags.automatic() || flags.otherInitialMembers().isEmpty() ? LISTEN : 0;
+        long listen = flags.automatic() || (flags.otherInitialMembers().isEmpty() && flags.waitsToFound()) ? LISTEN : 0;
         return now - listeningSince >= (checksOwnName() ? REDIAL : listen)
                 ? Optional.empty()
                 : Optional.of("listening for members that have data");

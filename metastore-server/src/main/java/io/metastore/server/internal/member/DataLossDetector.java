@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
  * abandoned cluster, and the new data may matter by then, so {@code RelatedClusters} decides.
  *
  * <p>A new cluster waits a full election timeout before its first election, where etcd shortens the wait. Members that
- * were added later redial every second, so they can report the loss before empty initial members elect a leader.
+ * were added later redial twice a second, so they can report the loss before empty initial members elect a leader.
  */
 public final class DataLossDetector {
 

@@ -16,6 +16,7 @@ import io.metastore.server.internal.services.grpc.AddressReservation;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,6 +46,11 @@ public final class PollLoop {
 
         /** The pause after a poll that has decided nothing. */
         Duration pause(Duration electionTimeout);
+
+        /** Whether the wait may last until the next member starts. See {@link AddressReservation#awaitsQuorum}. */
+        default boolean awaitsQuorum(Collection<MemberReport> responses) {
+            return responses.stream().noneMatch(MemberReport::serving);
+        }
 
         /** Called on an event loop. */
         MemberReport describe(long now);
@@ -147,7 +153,7 @@ public final class PollLoop {
             Map<URI, MemberReport> reports = PeerResponses.read(responses);
             step = rules.polled(reports, now());
             if (step instanceof Poll) {
-                clients.awaitsQuorum(reports.values().stream().noneMatch(MemberReport::serving));
+                clients.awaitsQuorum(rules.awaitsQuorum(reports.values()));
             }
         }
         return step;

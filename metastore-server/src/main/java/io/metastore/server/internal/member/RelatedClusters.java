@@ -108,21 +108,6 @@ class RelatedClusters {
         callers.add(urls, now);
     }
 
-    /**
-     * Whether the member must wait for calls before it serves. If m1 is the only member of a forced or restored
-     * cluster, it needs no election. It could serve before m2, which still runs the old cluster, has dialed it.
-     *
-     * @param hadPeers whether its cluster has removed a member
-     * @param justRestored whether this is the first start after a restore
-     */
-    boolean listensFirst(MemberReport own, boolean hadPeers, boolean justRestored) {
-        HistoryClaim claim = own.history();
-        boolean forced = (!former.isEmpty() && !isRestored(own))
-                || (claim != null && claim.history().getForcedFrom() != 0 && hadPeers);
-        boolean restoredWithAuto = isRestored(own) && flags.automatic();
-        return own.members().size() == 1 && (forced || restoredWithAuto || justRestored);
-    }
-
     /** Whether {@link #polls} may have any. A healthy cluster that lists all its initial members needs none. */
     boolean hasSuspects(List<Member> listed, long now) {
         return hasCallers(now) || !dueUnlisted(listed, now).isEmpty();

@@ -5,7 +5,7 @@ import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +46,8 @@ record RestoreWait(MemberReport stored, BootstrapStep run, long process) impleme
                                         .count()
                                 > peer.voters().size() / 2)
                 .findFirst();
-        if (writable.isEmpty()) {
+        // If the member that this server would replace still responds at its URL, this server is a copy.
+        if (writable.isEmpty() || old.stream().anyMatch(peer -> PeerUrls.overlap(peer.urls(), stored.urls()))) {
             return run;
         }
         return poll(
@@ -60,9 +61,13 @@ record RestoreWait(MemberReport stored, BootstrapStep run, long process) impleme
     }
 
     private Poll poll(List<Member> listed, String reason) {
-        List<URI> contacts = new ArrayList<>(BootstrapFlags.urlsOf(ClusterPeers.union(stored.former(), listed)));
-        contacts.removeAll(stored.urls());
-        return Poll.of(contacts, reason);
+        return Poll.of(BootstrapFlags.urlsOf(ClusterPeers.union(stored.former(), listed)), reason);
+    }
+
+    /** A playbook may restore the next machine only once this one accepts connections. */
+    @Override
+    public boolean awaitsQuorum(Collection<MemberReport> responses) {
+        return true;
     }
 
     @Override

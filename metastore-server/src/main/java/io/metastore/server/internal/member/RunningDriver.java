@@ -80,10 +80,9 @@ public final class RunningDriver {
      * @param empty whether the directory had no data
      * @param alone whether the member was the only initial one
      * @param joining whether it was added to a running cluster, and had not caught up before this start
-     * @param restored whether this is the first start after a restore
      * @param forced whether this start has forced the cluster, and so has just polled the former members
      */
-    record Start(boolean empty, boolean alone, boolean joining, boolean restored, boolean forced) {}
+    record Start(boolean empty, boolean alone, boolean joining, boolean forced) {}
 
     RunningDriver(
             BootstrapFlags flags,
@@ -145,8 +144,11 @@ public final class RunningDriver {
 
     /** Call once the member has caught up. Blocks only if there are signs of a second cluster, or it could have missed them. */
     public void compareBeforeServing() throws StartException, InterruptedException {
-        long listenMillis = machine.caughtUp(start.restored);
-        if (!start.forced && !running().replica.peers().listenAddresses().isEmpty()) {
+        long listenMillis = machine.caughtUp();
+        // An empty member has listened before it founded its cluster.
+        if (!start.forced
+                && !start.empty
+                && !running().replica.peers().listenAddresses().isEmpty()) {
             TimeUnit.MILLISECONDS.sleep(listenMillis);
         }
         machine.compare();

@@ -37,13 +37,16 @@ import org.jspecify.annotations.Nullable;
  * before CAUGHT_UP  exits as a copy    it has no leader, and another process serves as this member at its peer URL
  * any               exits              it gives way to a related cluster; without a history, only from CAUGHT_UP
  * from CAUGHT_UP    refuses writes     its cluster and a related one both serve
- * from CAUGHT_UP    exits, or refuses  it is alone, but its history has a member that it has never known
+ * from CAUGHT_UP    exits, or refuses  it is the only voter, but its history has a member that it has never known
  *                   writes
  * </pre>
  */
 class RunningMachine {
     /** A member without a leader polls its own peer URLs this often. */
     private static final long DUPLICATE_INTERVAL = 5_000;
+
+    /** The most that listening adds to a start. It is two of a peer's pauses between dials. */
+    private static final long MAX_LISTEN_DELAY = 1_000;
 
     /** A member passes through these in order, and never returns, not even if it loses its leader. */
     enum State {
@@ -225,16 +228,24 @@ class RunningMachine {
         if (caller.to() == seat.identity().memberId()
                 && own != null
                 && own.equals(caller.history())
-                && isUnknownToSoleMember(caller.from())) {
+                && isUnknownToSoleVoter(caller.from())) {
             metOtherCluster(caller.fromUrls());
         }
     }
 
-    /** A member that is alone has made every change of its list itself, unless it runs on an older copy. */
-    private boolean isUnknownToSoleMember(long member) {
-        return member != seat.identity().memberId()
-                && host.members().size() == 1
+    /** A sole voter has made every change of its list itself, unless it runs on an older copy. */
+    private boolean isUnknownToSoleVoter(long member) {
+        return isSoleVoter()
+                && host.members().stream().noneMatch(known -> known.id() == member)
                 && !host.removed().contains(member);
+    }
+
+    private boolean isSoleVoter() {
+        return host.members().stream()
+                .filter(member -> !member.learner())
+                .map(Member::id)
+                .toList()
+                .equals(List.of(seat.identity().memberId()));
     }
 
     /** A server has refused this member as removed. */
@@ -248,16 +259,16 @@ class RunningMachine {
 
     /**
      * Enters {@link State#CAUGHT_UP}. Returns how long the member must listen for calls before it calls {@link #compare} and
-     * serves.
-     *
-     * @param restored whether this is the first start after a restore
+     * serves. A sole voter needs no election, so after a force or a restore, or on an older copy, it could serve before its
+     * former peers have dialed it.
      */
-    long caughtUp(boolean restored) {
+    long caughtUp() {
         advanceTo(State.CAUGHT_UP);
         related.forgetPauses();
-        boolean listens =
-                related.listensFirst(describe(host.members()), !host.removed().isEmpty(), restored);
-        return listens ? Math.max(0, startedAt + BootstrapMachine.LISTEN - clock.getAsLong()) : 0;
+        boolean local =
+                BootstrapFlags.isLocal(flags.self()) && host.members().stream().allMatch(BootstrapFlags::isLocal);
+        long remaining = startedAt + BootstrapMachine.LISTEN - clock.getAsLong();
+        return flags.checks() && !local && isSoleVoter() ? Math.max(0, Math.min(remaining, MAX_LISTEN_DELAY)) : 0;
     }
 
     /** Call it periodically. Returns whether {@link #check} has work, which it has not in a healthy cluster. Does not block. */
@@ -367,7 +378,7 @@ class RunningMachine {
             Map<URI, MemberReport> reports = PeerResponses.read(responses);
             boolean young = clock.getAsLong() - startedAt < DataLossDetector.YOUNG.toMillis();
             BootstrapStep step = reports.values().stream()
-                    .filter(peer -> hasReached(State.CAUGHT_UP) && isUnknownToSoleMember(peer.id()))
+                    .filter(peer -> hasReached(State.CAUGHT_UP) && isUnknownToSoleVoter(peer.id()))
                     .flatMap(peer -> rules.outgrown(own, young, peer).stream())
                     .findFirst()
                     .or(() -> related.compare(own, hasReached(State.SERVING), keyless, reports))

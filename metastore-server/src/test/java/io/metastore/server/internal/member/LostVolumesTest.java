@@ -89,9 +89,9 @@ class LostVolumesTest extends VolumeScenario {
         a.wipe();
         Files.move(older, a.dataDir());
 
-        a.launch("auto");
+        a.launch("auto").assertRefused("an older copy of its data");
 
-        Eventually.await(LocalCluster.BOUND, () -> "the copy stays out", () -> a.isMarked("superseded"));
+        assertThat(a.isMarked("superseded")).isTrue();
         assertThat(b.isMarked("superseded")).isFalse();
     }
 

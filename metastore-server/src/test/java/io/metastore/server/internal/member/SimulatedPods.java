@@ -306,7 +306,7 @@ final class SimulatedPods {
 
     /** The check before a member serves. A round is longer than it listens. */
     void compare(SimulatedPod pod) {
-        var unused = pod.process.machine.caughtUp(false);
+        var unused = pod.process.machine.caughtUp();
         uninterrupted(pod.process.machine::compare);
         carryOut(pod);
     }

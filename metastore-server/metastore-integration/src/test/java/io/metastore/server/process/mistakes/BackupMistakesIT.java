@@ -219,6 +219,8 @@ class BackupMistakesIT {
     private void wipe() throws Exception {
         cluster.wipe();
         family.clear();
+        cluster.start(""); // beside their backup, empty members would wait for a restore
+        cluster.stop(false);
         begin(cluster, URL);
     }
 

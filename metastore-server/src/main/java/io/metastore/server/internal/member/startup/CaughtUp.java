@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class CaughtUp {
     private static final Logger LOG = LoggerFactory.getLogger(CaughtUp.class);
-    /** Running peers dial every second, so a member that knows no leader after this time has no quorum. */
+    /** Running peers dial twice a second, so a member that knows no leader after this time has no quorum. */
     private static final Duration WAIT_CHECK_INTERVAL = Duration.ofSeconds(2);
 
     private static final int CHECKS_PER_LOG_LINE = 5;

@@ -6,6 +6,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.MisplacedRestore;
 import io.metastore.server.internal.features.backup.InitialRestore;
+import io.metastore.server.internal.features.backup.continuous.EarlierBackup;
 import io.metastore.server.internal.features.etcdimport.EtcdImport;
 import io.metastore.server.internal.member.BootstrapDriver;
 import io.metastore.server.internal.member.PollLoop;
@@ -90,8 +91,12 @@ final class Locked {
                 threads.prefix(),
                 context.closing()::isDone,
                 listeners.clients());
-        BootstrapDriver.Decision decision =
-                backup == null ? driver.decide(polls) : driver.decide(polls, () -> InitialRestore.run(config, backup));
+        BootstrapDriver.Decision decision = backup == null
+                ? driver.decide(
+                        polls,
+                        (cluster, result) ->
+                                new EarlierBackup(config, cluster, threads.factory("backup-search"), result))
+                : driver.decide(polls, () -> InitialRestore.run(config, backup));
         return new Locked(context, driver, logScan, listeners, dialer, probes, polls, decision);
     }
 

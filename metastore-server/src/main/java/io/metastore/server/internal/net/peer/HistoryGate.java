@@ -19,7 +19,7 @@ final class HistoryGate {
     /** The Raft RPCs that can change the receiver's vote or log. */
     static final Set<String> CHANGING = Set.of("AppendEntries", "InstallSnapshot", "RequestVote", "TimeoutNow");
 
-    /** This member dials every second, so an older mismatch is that of a peer that has stopped. */
+    /** This member dials twice a second, so an older mismatch is that of a peer that has stopped. */
     private static final long MISMATCH_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final int MAX_MISMATCHES = 64;

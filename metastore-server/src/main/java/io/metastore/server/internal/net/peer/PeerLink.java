@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerLink implements AutoCloseable {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final long FIRST_PAUSE_NANOS = SECOND / 20;
-    private static final long MAX_PAUSE_NANOS = SECOND;
+    private static final long MAX_PAUSE_NANOS = SECOND / 2;
 
     /** Longer than the pause between a peer's calls, each of which can renew it. */
     private static final long SUSPEND_NANOS = 5 * SECOND;
@@ -254,7 +254,7 @@ final class PeerLink implements AutoCloseable {
             traffic.notSent(1);
         }
         // An immediate attempt reveals whether the peer has exited.
-        long pause = up && System.nanoTime() - sinceNanos > MAX_PAUSE_NANOS
+        long pause = up && System.nanoTime() - sinceNanos > SECOND
                 ? 0
                 : Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS * Math.max(1, attempts));
         up = false;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.ServerConfig;
@@ -32,6 +33,9 @@ class EarlyClientsTest {
     @TempDir
     Path directory;
 
+    @TempDir
+    Path leaderDirectory;
+
     private final int clientPort = FreePorts.next();
     private final int peerPort = FreePorts.next();
     private final CompletableFuture<Void> closing = new CompletableFuture<>();
@@ -45,7 +49,7 @@ class EarlyClientsTest {
             Future<RunningMember> starting;
             Socket client;
             synchronized (faults) {
-                starting = start("");
+                starting = start("", "new");
                 awaitPeerPort();
                 client = new Socket(InetAddress.getLoopbackAddress(), clientPort);
                 client.setSoTimeout(60_000);
@@ -65,12 +69,23 @@ class EarlyClientsTest {
     }
 
     @Test
-    void memberWithPeersRefusesConnectionsUntilItServes() throws Exception {
-        Future<RunningMember> starting = start(",other=" + url(FreePorts.next()));
-        try {
-            awaitPeerPort();
+    void emptyMemberAcceptsConnectionsOnlyWhileNoPeerServes() throws Exception {
+        String leaderUrl = url(FreePorts.next());
+        // This leader has not opted in to automatic joins, so the member keeps waiting.
+        Future<RunningMember> starting = start(",leader=" + leaderUrl, "auto");
+        try (MetaStoreServer leader = MetaStoreServer.builder()
+                .name("leader")
+                .dataDir(leaderDirectory)
+                .option(Flag.LISTEN_PEER_URLS, leaderUrl)
+                .option(Flag.INITIAL_ADVERTISE_PEER_URLS, leaderUrl)
+                .option(Flag.MEMBERSHIP_CHECKS, "false")
+                .build()) {
+            Eventually.await(Duration.ofSeconds(60), () -> "the client port accepts", () -> connects(clientPort));
 
-            assertThat(connects(clientPort)).isFalse();
+            leader.start();
+
+            Eventually.await(Duration.ofSeconds(60), () -> "the client port refuses", () -> !connects(clientPort));
+            assertThat(starting).isNotDone();
         } finally {
             closing.complete(null);
             assertThatThrownBy(starting::get).hasCauseInstanceOf(StartException.class);
@@ -80,19 +95,20 @@ class EarlyClientsTest {
     @Test
     void failedStartClosesTheClientPort() throws Exception {
         try (ServerSocket busy = new ServerSocket(peerPort, 1, InetAddress.getLoopbackAddress())) {
-            assertThatThrownBy(start("")::get).hasMessageContaining(":" + busy.getLocalPort());
+            assertThatThrownBy(start("", "new")::get).hasMessageContaining(":" + busy.getLocalPort());
         }
 
         assertThat(connects(clientPort)).isFalse();
     }
 
-    private Future<RunningMember> start(String otherMembers) throws Exception {
+    private Future<RunningMember> start(String otherMembers, String state) throws Exception {
         ServerConfig config = ServerConfig.from(Options.of(Map.of(
                 Flag.DATA_DIR, directory.toString(),
                 Flag.LISTEN_CLIENT_URLS, url(clientPort),
                 Flag.ADVERTISE_CLIENT_URLS, url(clientPort),
                 Flag.LISTEN_PEER_URLS, url(peerPort),
                 Flag.INITIAL_ADVERTISE_PEER_URLS, url(peerPort),
+                Flag.INITIAL_CLUSTER_STATE, state,
                 Flag.INITIAL_CLUSTER, "default=" + url(peerPort) + otherMembers)));
         FutureTask<RunningMember> starting = new FutureTask<>(() -> RunningMember.start(
                 config, new HostHooks((what, cause) -> {}, () -> {}, closing, faults, null, null, null)));

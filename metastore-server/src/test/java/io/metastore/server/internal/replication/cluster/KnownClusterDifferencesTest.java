@@ -17,13 +17,9 @@ import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
 import io.metastore.server.internal.services.grpc.interceptor.CallChecks;
 import io.metastore.server.internal.services.grpc.watch.WatchCall;
-import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
-import java.io.IOException;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -45,31 +41,6 @@ class KnownClusterDifferencesTest {
             assertThatThrownBy(stranger::start)
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("another cluster");
-        }
-    }
-
-    @Test
-    void memberThatWaitsForItsPeersIsLiveAndAcceptsConnections() throws Exception {
-        int clientPort = FreePorts.next();
-        String metrics = "127.0.0.1:" + FreePorts.next();
-        try (MetaStoreServer waiting = listing("http://127.0.0.1:" + FreePorts.next())
-                .option(Flag.LISTEN_CLIENT_URLS, "http://127.0.0.1:" + clientPort)
-                .option(Flag.ADVERTISE_CLIENT_URLS, "http://127.0.0.1:" + clientPort)
-                .option(Flag.LISTEN_METRICS_URLS, "http://" + metrics)
-                .build()) {
-            FutureTask<MetaStoreServer> start = new FutureTask<>(waiting::start);
-            new Thread(start, "starter").start();
-            Eventually.await(LocalCluster.BOUND, () -> "/livez responds", () -> LocalCluster.get(metrics, "/livez")
-                    .startsWith("200"));
-
-            Eventually.await(LocalCluster.BOUND, () -> "the client port accepts", () -> {
-                try (Socket socket = new Socket("127.0.0.1", clientPort)) {
-                    return socket.isConnected();
-                } catch (IOException refused) {
-                    return false;
-                }
-            });
-            assertThat(start).isNotDone();
         }
     }
 

@@ -32,6 +32,8 @@ final class Chain {
     static final String RESUMED = "00-resumed";
     /** The field of the origin file for {@link OpenChain#seeds}. */
     static final String SEEDS = "seeds";
+    /** The field of the origin file for {@link ContinuousBackup#initialId}. */
+    static final String INITIAL_ID = "initial-id";
 
     private final Location directory;
     private final List<String> problems = new ArrayList<>();
@@ -42,6 +44,7 @@ final class Chain {
     private Lineage lineage;
     private boolean lacksHead = true;
     private Optional<Origin> origin = Optional.empty();
+    private long initialId;
     private long headSequence;
     private long headIndex;
     private long writtenRevision;
@@ -143,6 +146,11 @@ final class Chain {
         return origin;
     }
 
+    /** 0 if unknown. */
+    long initialId() {
+        return initialId;
+    }
+
     /** The last revision that the member is known to have written here, restorable or not. */
     long writtenRevision() {
         return writtenRevision;
@@ -171,11 +179,12 @@ final class Chain {
     }
 
     private void readMarkers() throws IOException {
-
         try {
             Optional<Marker> marker = Marker.read(directory.resolve(ORIGIN));
             lacksHead = marker.isPresent();
-            lineage = Lineage.of(directory, marker.map(Marker::fields).orElse(Map.of()));
+            Map<String, Long> fields = marker.map(Marker::fields).orElse(Map.of());
+            lineage = Lineage.of(directory, fields);
+            initialId = fields.getOrDefault(INITIAL_ID, 0L);
             origin = marker.isPresent() ? Origin.of(marker.get()) : Optional.empty();
         } catch (IOException failure) {
             report(directory.resolve(ORIGIN), failure);

@@ -49,6 +49,7 @@ final class ChainWriter {
             Map<String, Long> fields = new HashMap<>(directory.origin().fields());
             fields.putAll(chain.lineage().fields());
             fields.put(Chain.SEEDS, chain.seeds());
+            fields.put(Chain.INITIAL_ID, directory.initialId());
             new Marker(fields).write(origin);
         }
         directory.positionFile().write(increment.end());

@@ -11,8 +11,10 @@ import io.metastore.server.internal.features.backup.store.Activity;
 import io.metastore.server.internal.features.backup.store.BackupStorage;
 import io.metastore.server.internal.replication.EntryListener;
 import io.metastore.server.internal.replication.LogReader;
+import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -49,20 +51,34 @@ public final class ContinuousBackup implements AutoCloseable {
     /** Starts the backup. Call it before the first entry is applied. */
     public static ContinuousBackup start(ServerConfig config, StateMachine state, long clusterId, ThreadFactory threads)
             throws IOException {
-
         BackupConfig backup = config.backup().orElseThrow();
         SpaceGuard disks = SpaceGuard.of(
                 config.dataDir(), config.walDir().filter(Files::exists).orElse(config.dataDir()));
-        BackupStorage storage = backup.s3().isPresent()
-                ? BackupStorage.s3(backup.s3().get(), S3_RETRY_TIME)
-                : BackupStorage.directory(backup.directory());
-        MemberDirectory directory =
-                new MemberDirectory(storage, config.name(), config.dataDir().resolve("member"), disks);
+        MemberDirectory directory = new MemberDirectory(
+                openStorage(config),
+                config.name(),
+                initialId(config),
+                config.dataDir().resolve("member"),
+                disks);
         long bufferBytes = MemoryBudget.of(config).proposalBytes();
         BooleanSupplier awaitsSeed = () -> state.standby().getSeeds() == 0
                 && (config.standby().isPresent() || state.standby().getActive());
         return new ContinuousBackup(
                 backup, directory, state, clusterId, bufferBytes, threads, InstantSource.system(), awaitsSeed);
+    }
+
+    static BackupStorage openStorage(ServerConfig config) throws IOException {
+        BackupConfig backup = config.backup().orElseThrow();
+        return backup.s3().isPresent()
+                ? BackupStorage.s3(backup.s3().get(), S3_RETRY_TIME)
+                : BackupStorage.directory(backup.directory());
+    }
+
+    /** The ID that the flags would give this member in a new cluster. */
+    static long initialId(ServerConfig config) {
+        return ClusterIds.ofInitialMember(
+                config.advertisePeerUrls().stream().map(URI::toString).toList(),
+                config.initialCluster().token());
     }
 
     ContinuousBackup(

@@ -37,11 +37,13 @@ final class MemberDirectory {
     private static final String ID_FILE = "backup-id";
     private static final DateTimeFormatter CHAIN_TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    private static final Pattern MEMBER_NAME = Pattern.compile(".*-[0-9a-f]{16}");
     private static final Pattern CHAIN_NAME = Pattern.compile("\\d{8}T\\d{6}\\.\\d{3}Z");
 
     private final BackupStorage storage;
     private final Location root;
     private final Location path;
+    private final long initialId;
     private final SpaceGuard memberDisks;
     private final PositionFile positionFile;
     private final Location originFile;
@@ -49,11 +51,12 @@ final class MemberDirectory {
     private final Overwrites overwrites = new Overwrites();
 
     /** Does not access the storage. */
-    MemberDirectory(BackupStorage storage, String memberName, Path memberData, SpaceGuard memberDisks)
+    MemberDirectory(BackupStorage storage, String memberName, long initialId, Path memberData, SpaceGuard memberDisks)
             throws IOException {
         this.storage = storage;
         this.root = storage.root();
         this.path = root.resolve(memberName.replaceAll("[^\\w.-]", "_") + "-" + id(memberData));
+        this.initialId = initialId;
         this.memberDisks = memberDisks;
         this.positionFile = new PositionFile(memberData);
         this.age = new BackupAge(memberData);
@@ -72,6 +75,10 @@ final class MemberDirectory {
 
     Location path() {
         return path;
+    }
+
+    long initialId() {
+        return initialId;
     }
 
     PositionFile positionFile() {
@@ -110,7 +117,6 @@ final class MemberDirectory {
     }
 
     void markLatest(Location chain) throws IOException {
-
         overwrites.write(path.resolve(LATEST_CHAIN), chain.name(), new Marker(Map.of("time", createdMillis(chain))));
     }
 
@@ -158,15 +164,21 @@ final class MemberDirectory {
 
     /** The directories of the other members, of any cluster, that share the backup directory. */
     List<Location> neighbors() throws IOException {
-        return root.list().directories().stream()
-                .filter(other -> !other.equals(path) && other.name().matches(".*-[0-9a-f]{16}"))
-                .toList();
+        return membersIn(root).stream().filter(other -> !other.equals(path)).toList();
+    }
+
+    static List<Location> membersIn(Location root) throws IOException {
+        return directoriesIn(root, MEMBER_NAME);
     }
 
     static List<Location> chainsIn(Location path) throws IOException {
-        return path.localPath().map(Files::isDirectory).orElse(true)
-                ? path.list().directories().stream()
-                        .filter(chain -> CHAIN_NAME.matcher(chain.name()).matches())
+        return directoriesIn(path, CHAIN_NAME);
+    }
+
+    private static List<Location> directoriesIn(Location parent, Pattern name) throws IOException {
+        return parent.localPath().map(Files::isDirectory).orElse(true)
+                ? parent.list().directories().stream()
+                        .filter(child -> name.matcher(child.name()).matches())
                         .toList()
                 : List.of();
     }

@@ -47,9 +47,6 @@ final class Upkeep {
     /** Each attempt downloads a snapshot, so a refused one is not repeated in every run. */
     private int runsWithoutPruning;
 
-    /** Whether the member may have begun an empty history, and has not searched for an earlier one yet. */
-    private boolean mayReplaceData = true;
-
     private boolean verifyNext;
     private long dueNanos = System.nanoTime();
     private @Nullable Location lastOpen;
@@ -104,9 +101,6 @@ final class Upkeep {
                 config.interval().toMillis() * INCREMENTS_PER_RUN, MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS));
         try {
             run(clock.millis() - config.retention().toMillis());
-            if (mayReplaceData) {
-                pause = TimeUnit.MILLISECONDS.toNanos(MIN_PAUSE_MILLIS);
-            }
         } catch (IOException | RuntimeException failure) {
             LOG.warn("failed to read the backup dir={} error={}", directory.path(), failure.toString());
             checked = null;
@@ -145,9 +139,6 @@ final class Upkeep {
         if (open != null && open.isRestorable()) {
             check(open, written, chains);
         }
-        if (mayReplaceData && open != null) {
-            warnOfEarlierData(open, chains);
-        }
         if (runsWithoutPruning > 0) {
             runsWithoutPruning--;
             return;
@@ -185,40 +176,6 @@ final class Upkeep {
         if (!reaches) {
             LOG.warn("backup files are missing or corrupt, taking a new snapshot dir={}", open.directory());
             open.forgetSnapshots();
-        }
-    }
-
-    /**
-     * Once a member is in sync, it has every revision that its own cluster backed up before it started. A higher one is
-     * therefore from another cluster, such as this one before it lost all volumes.
-     */
-    private void warnOfEarlierData(OpenChain open, List<Chain> chains) {
-        boolean beganEmpty = open.resumedAfter() == null && open.start().revision() <= 1;
-        Chain own = chains.stream()
-                .filter(chain -> chain.directory().equals(open.directory()) && chain.confirmedUntil() > 0)
-                .findAny()
-                .orElse(null);
-        mayReplaceData = beganEmpty && own == null;
-        if (!beganEmpty || own == null) {
-            return;
-        }
-        long began = MemberDirectory.createdMillis(open.directory());
-        try {
-            for (Location neighbor : directory.neighbors()) {
-                for (Location each : MemberDirectory.chainsIn(neighbor)) {
-                    Chain other = Chain.read(each);
-                    if (other.writtenRevision() > own.writtenRevision() && other.confirmedUntil() < began) {
-                        LOG.warn(
-                                "this cluster started empty, but the backup has the data of an earlier one;"
-                                        + " restore it if the members lost their volumes dir={} revision={}",
-                                each,
-                                other.writtenRevision());
-                        return;
-                    }
-                }
-            }
-        } catch (IOException failure) {
-            LOG.warn("cannot compare with the backups of other members error={}", failure.toString());
         }
     }
 

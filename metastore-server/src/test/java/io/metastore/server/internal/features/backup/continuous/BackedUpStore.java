@@ -79,7 +79,7 @@ final class BackedUpStore implements AutoCloseable {
         state = StateMachine.open(engine, MvccConfig.DEFAULT);
         this.data = data;
         sequence = history << 32;
-        directory = new MemberDirectory(BackupStorage.directory(root), "m/1", data, SpaceGuard.of());
+        directory = new MemberDirectory(BackupStorage.directory(root), "m/1", 1, data, SpaceGuard.of());
         config =
                 new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1), Optional.empty());
     }

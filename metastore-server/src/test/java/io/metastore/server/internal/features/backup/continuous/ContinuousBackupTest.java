@@ -5,9 +5,6 @@ import static io.metastore.server.internal.features.backup.continuous.BackedUpSt
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
@@ -39,7 +36,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -57,7 +53,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.slf4j.LoggerFactory;
 
 @Timeout(120)
 @Tag("long")
@@ -666,40 +661,6 @@ class ContinuousBackupTest {
         assertThat(restored(Optional.empty(), "2")).contains("revision 1, 0 keys, leases [1]");
     }
 
-    @ParameterizedTest
-    @CsvSource({"false, 1", "true, 0"})
-    void newMemberWarnsOfEarlierDataThatItsClusterLacks(boolean joins, int warnings) throws IOException {
-        store.putEach("a", "b");
-        store.stopBackup();
-        ListAppender<ILoggingEvent> logged = new ListAppender<>();
-        logged.start();
-        Logger logger = (Logger) LoggerFactory.getLogger(Upkeep.class);
-        logger.addAppender(logged);
-        try (BackedUpStore next = store.successor(joins ? 1 : 2, null)) {
-            next.apply(put("a", 0));
-            if (joins) {
-                next.apply(put("b", 0));
-            }
-            next.awaitBackup();
-            next.stopBackup();
-            logged.list.clear();
-            Location chain = Location.of(next.chain());
-            OpenChain open = new OpenChain(chain, next.span().first(), Lineage.create(0), 0, null);
-            Upkeep upkeep = new Upkeep(next.config, next.directory, () -> open, InstantSource.system());
-
-            upkeep.run(0);
-            upkeep.run(0);
-        } finally {
-            logger.detachAppender(logged);
-        }
-
-        assertThat(logged.list)
-                .extracting(ILoggingEvent::getFormattedMessage)
-                .hasSize(warnings)
-                .allSatisfy(line ->
-                        assertThat(line).contains("started empty", store.chain().toString(), "revision=3"));
-    }
-
     @Test
     void restoreDoesNotHideAnotherClusterInTheDirectory() throws IOException {
         try (BackedUpStore unrelated = new BackedUpStore(root, scratch, new MemoryEngine())) {
@@ -858,7 +819,7 @@ class ContinuousBackupTest {
     @Test
     void leavesFreeSpaceOnTheMembersDisk() throws IOException {
         MemberDirectory directory =
-                new MemberDirectory(BackupStorage.directory(root), "m", scratch, SpaceGuard.of(scratch));
+                new MemberDirectory(BackupStorage.directory(root), "m", 1, scratch, SpaceGuard.of(scratch));
         directory.createChain(Instant.EPOCH);
         assertThatThrownBy(() -> directory.requireSpace(scratch.toFile().getUsableSpace()))
                 .hasMessageContaining("reserved");

@@ -269,7 +269,8 @@ class RestrictedBucketTest {
         List<String> markers = restartMarkers();
         assertThat(markers).hasSize(2);
 
-        store.directory = new MemberDirectory(s3.open(BackedUpStore.BOUND, Map.of()), "m", store.data, SpaceGuard.of());
+        store.directory =
+                new MemberDirectory(s3.open(BackedUpStore.BOUND, Map.of()), "m", 1, store.data, SpaceGuard.of());
         store.prune(store.millis.get());
         store.directory.close();
 
@@ -297,7 +298,8 @@ class RestrictedBucketTest {
     }
 
     private void start() throws IOException {
-        store.directory = new MemberDirectory(s3.open(BackedUpStore.BOUND, Map.of()), "m", store.data, SpaceGuard.of());
+        store.directory =
+                new MemberDirectory(s3.open(BackedUpStore.BOUND, Map.of()), "m", 1, store.data, SpaceGuard.of());
         store.startBackup();
     }
 

@@ -17,7 +17,7 @@ public interface AuthListener {
      */
     default void loggedOut(String user) {}
 
-    /** One token is invalidated. It includes the index of its login. Called on any thread. */
+    /** A token is logged out. It includes the index of its login. Called on any thread. */
     default void tokenEnded(String token) {}
 
     default void allLoggedOut() {}

@@ -1,6 +1,9 @@
 package io.metastore.server.internal.base.auth;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.collect.MapMaker;
+import com.google.common.hash.Hashing;
 import io.metastore.storage.auth.AuthListener;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
@@ -16,11 +19,16 @@ import org.jspecify.annotations.Nullable;
  * Tokens that members keep in memory: random letters, a dot, and the index of the log entry that
  * replicated the token. A member drops a token that has been idle on that member for the TTL, and
  * all tokens when it stops (etcd: server/auth/simple_token.go).
+ *
+ * <p>The tokens of a user's console logins begin with the same tag and a hyphen, and a logout of one ends them all. The tag
+ * is part of the token because a member that has dropped the token no longer knows its user.
  */
 public final class SimpleTokens implements Tokens, AuthListener {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int RANDOM_LETTERS = 16;
-    private static final Pattern FORMAT = Pattern.compile("[a-zA-Z]{" + RANDOM_LETTERS + "}\\.[0-9]{1,20}");
+    private static final int TAG_DIGITS = 24;
+    private static final Pattern FORMAT =
+            Pattern.compile("([0-9a-f]{" + TAG_DIGITS + "}-)?[a-zA-Z]{" + RANDOM_LETTERS + "}\\.[0-9]{1,20}");
     /** The minimum interval between refreshes of a token's TTL. */
     private static final long RESOLUTION_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -126,6 +134,30 @@ public final class SimpleTokens implements Tokens, AuthListener {
         return letters.toString();
     }
 
+    /**
+     * The tag is a digest of the salted password hash, so nobody can derive it from the user's name. A token that has ended
+     * can still log its user out of the console, until the password changes.
+     */
+    @Override
+    public String issueForConsole(String user, AuthState auth) {
+        String digest = Hashing.sha256()
+                .newHasher()
+                .putBytes(auth.user(user).orElseThrow().getPassword().toByteArray())
+                .putString(user, UTF_8)
+                .hash()
+                .toString();
+        return digest.substring(0, TAG_DIGITS) + "-" + issue(user, auth.revision());
+    }
+
+    /** Whether the logout of one token ends another, or the same. */
+    public static boolean logoutEnds(String loggedOut, String token) {
+        return isOfConsole(loggedOut) ? token.regionMatches(0, loggedOut, 0, TAG_DIGITS + 1) : token.equals(loggedOut);
+    }
+
+    private static boolean isOfConsole(String token) {
+        return token.startsWith("-", TAG_DIGITS);
+    }
+
     @Override
     public void loggedIn(String user, String token, long index) {
         if (logins.size() >= maxTokens) {
@@ -172,12 +204,13 @@ public final class SimpleTokens implements Tokens, AuthListener {
     }
 
     @Override
-    public void tokenEnded(String token) {
-        logins.remove(token);
-        Session session = streamSessions.remove(token);
-        if (session != null) {
-            session.end();
-        }
+    public void tokenEnded(String loggedOut) {
+        logins.keySet().removeIf(token -> logoutEnds(loggedOut, token));
+        streamSessions.forEach((token, session) -> {
+            if (logoutEnds(loggedOut, token)) {
+                session.end();
+            }
+        });
     }
 
     @Override

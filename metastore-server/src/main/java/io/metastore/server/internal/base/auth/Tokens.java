@@ -29,4 +29,9 @@ public interface Tokens {
      * @throws io.metastore.api.EtcdException if this member cannot issue tokens
      */
     String issue(String user, long authRevision);
+
+    /** Like {@link #issue}, for a login to the web console. The user must exist. */
+    default String issueForConsole(String user, AuthState auth) {
+        return issue(user, auth.revision());
+    }
 }

@@ -153,11 +153,7 @@ class ConsoleTest {
     void readOnlyModeRefusesWritesEvenFromRoot() throws Exception {
         start(Flag.CONSOLE_READ_ONLY, "true");
         new AuthFixture(member.channel()).setUp().enable();
-        String login = "{\"name\":\"root\",\"password\":\"" + AuthFixture.ROOT_PASSWORD + "\"}";
-        token = JsonParser.parseString(post("v3/auth/authenticate", login).body())
-                .getAsJsonObject()
-                .get("token")
-                .getAsString();
+        token = consoleToken("root", AuthFixture.ROOT_PASSWORD);
 
         assertThat(post("v3/kv/txn", PUT_A).body()).contains("the console is read-only");
         for (String path : List.of("v3/kv/txn?x", "v3/kv/%74xn", "v3/kv/txn/", "v3/kv/put", "v3/kv/deleterange")) {
@@ -203,6 +199,59 @@ class ConsoleTest {
         AuthFixture.put(auth.root(), "a");
         assertThat(other.next().getEventsCount()).isOne();
         other.cancel();
+    }
+
+    @Test
+    void logoutEndsAllConsoleLoginsOfItsUserAndNoOtherToken() throws Exception {
+        start();
+        AuthFixture auth = new AuthFixture(member.channel()).setUp().enable();
+        String otherTab = consoleToken("alice", AuthFixture.ALICE_PASSWORD);
+        String otherUser = consoleToken("root", AuthFixture.ROOT_PASSWORD);
+        String program = auth.token("alice", AuthFixture.ALICE_PASSWORD);
+        WatchCall ended = watchKeyA(auth.as(otherTab));
+        List<WatchCall> kept = List.of(watchKeyA(auth.as(otherUser)), watchKeyA(auth.as(program)));
+
+        token = consoleToken("alice", AuthFixture.ALICE_PASSWORD);
+        assertThat(query("logout", "{}")).hasToString("{\"ended\":true}");
+
+        assertThat(ended.end().getDescription()).isEqualTo(EtcdError.INVALID_AUTH_TOKEN.text());
+        assertThat(sessionStatus(otherTab)).isEqualTo(401);
+        assertThat(sessionStatus(otherUser)).isEqualTo(200);
+        assertThat(sessionStatus(program)).isEqualTo(200);
+        assertThat(sessionStatus(consoleToken("alice", AuthFixture.ALICE_PASSWORD)))
+                .isEqualTo(200);
+        AuthFixture.put(auth.root(), "a");
+        for (WatchCall watch : kept) {
+            assertThat(watch.next().getEventsCount()).isOne();
+            watch.cancel();
+        }
+    }
+
+    @Test
+    void logoutWithATokenThatTheMemberHasDroppedEndsTheOtherConsoleLogins() throws Exception {
+        start();
+        new AuthFixture(member.channel()).setUp().enable();
+        String otherTab = consoleToken("alice", AuthFixture.ALICE_PASSWORD);
+        String dropped = otherTab.replaceFirst("-.*", "-abcdefghijklmnop.3");
+        assertThat(sessionStatus(dropped)).isEqualTo(401);
+
+        token = dropped;
+        assertThat(query("logout", "{}")).hasToString("{\"ended\":true}");
+
+        assertThat(sessionStatus(otherTab)).isEqualTo(401);
+    }
+
+    private String consoleToken(String user, String password) throws IOException {
+        String login = "{\"name\":\"" + user + "\",\"password\":\"" + password + "\"}";
+        return JsonParser.parseString(post("v3/auth/authenticate", login).body())
+                .getAsJsonObject()
+                .get("token")
+                .getAsString();
+    }
+
+    private int sessionStatus(String candidate) throws IOException {
+        token = candidate;
+        return post("api/session", "{}").status();
     }
 
     @Test

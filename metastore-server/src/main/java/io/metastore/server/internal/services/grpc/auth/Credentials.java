@@ -70,6 +70,12 @@ public final class Credentials {
         return CURRENT.get();
     }
 
+    /** Whether the web console makes the call. */
+    static boolean isFromConsole(Context call) {
+        Credentials credentials = CURRENT.get(call);
+        return CallOrigin.of(credentials.connection, credentials.headers).via().equals(CallOrigin.CONSOLE);
+    }
+
     Credentials withCertifiedName(@Nullable String name) {
         return name == null
                 ? this

@@ -92,7 +92,7 @@ final class Logins {
             // A JWT is valid only at its auth revision, which may have advanced during the check.
             AuthState latest = parts.access().state();
             AuthState issuing = hasSamePassword(name, auth, latest) ? latest : auth;
-            return issue(Requester.of(call), name, issuing).thenCompose(response -> {
+            return issue(call, name, issuing).thenCompose(response -> {
                 if (hasSamePassword(name, auth, parts.access().state())) {
                     return CompletableFuture.completedFuture(response);
                 }
@@ -167,10 +167,12 @@ final class Logins {
         return call.isCancelled() || parts.backoff().judge(client.address(), guess) == LoginBackoff.Verdict.TOO_SOON;
     }
 
-    private CompletableFuture<AuthenticateResponse> issue(Requester requester, String user, AuthState auth) {
+    private CompletableFuture<AuthenticateResponse> issue(Context call, String user, AuthState auth) {
         String token;
         try {
-            token = parts.tokens().issue(user, auth.revision());
+            token = Credentials.isFromConsole(call)
+                    ? parts.tokens().issueForConsole(user, auth)
+                    : parts.tokens().issue(user, auth.revision());
         } catch (RuntimeException refused) {
             return CompletableFuture.failedFuture(refused);
         }
@@ -180,16 +182,18 @@ final class Logins {
                     .setToken(token)
                     .build());
         }
-        return parts.submit().apply(requester, new Command.LogIn(user, token)).thenApply(outcome -> {
-            Outcome.Applied committed = outcome.orThrow();
-            try {
-                return AuthenticateResponse.newBuilder()
-                        .mergeFrom(committed.body().toByteArray())
-                        .setHeader(parts.headers().at(committed.revision()))
-                        .build();
-            } catch (InvalidProtocolBufferException malformed) {
-                throw new IllegalStateException(malformed);
-            }
-        });
+        return parts.submit()
+                .apply(Requester.of(call), new Command.LogIn(user, token))
+                .thenApply(outcome -> {
+                    Outcome.Applied committed = outcome.orThrow();
+                    try {
+                        return AuthenticateResponse.newBuilder()
+                                .mergeFrom(committed.body().toByteArray())
+                                .setHeader(parts.headers().at(committed.revision()))
+                                .build();
+                    } catch (InvalidProtocolBufferException malformed) {
+                        throw new IllegalStateException(malformed);
+                    }
+                });
     }
 }

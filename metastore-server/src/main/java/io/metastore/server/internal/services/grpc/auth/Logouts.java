@@ -29,8 +29,8 @@ public final class Logouts {
     }
 
     /**
-     * Ends the token in an {@code Authorization} header. Without a quorum, the result fails and
-     * only this member ends the token and its streams.
+     * Ends the token in an {@code Authorization} header, and with a console's token all console logins of its user. Without
+     * a quorum, the result fails and only this member ends the tokens and their streams.
      *
      * @return false for a JWT, which stays valid until it expires
      */

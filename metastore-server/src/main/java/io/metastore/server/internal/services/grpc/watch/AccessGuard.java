@@ -4,6 +4,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.WatchCancelReason;
 import io.metastore.api.rpc.User;
+import io.metastore.server.internal.base.auth.SimpleTokens;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.auth.Credentials;
 import io.metastore.storage.auth.AuthFeed;
@@ -83,7 +84,8 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
 
     @Override
     public void tokenEnded(String token) {
-        if (token.equals(credentials.token())) {
+        String own = credentials.token();
+        if (own != null && SimpleTokens.logoutEnds(token, own)) {
             requireLogin();
             onLogout.run();
         }

@@ -36,8 +36,11 @@ public final class KeyBrowser {
      *
      * @param bytes the encoded size of the current versions: keys, values and metadata
      * @param bytesExact false if {@code bytes} is extrapolated from a sample
+     * @param createRevision 0 for a prefix
+     * @param lease 0 for a prefix, and for a key without a lease
      */
-    public record Child(Key name, boolean isPrefix, long keys, long bytes, boolean bytesExact) {}
+    public record Child(
+            Key name, boolean isPrefix, long keys, long bytes, boolean bytesExact, long createRevision, long lease) {}
 
     /**
      * Children in key order, at one revision.
@@ -81,7 +84,14 @@ public final class KeyBrowser {
             while (version != null) {
                 Key subtree = subtreeOf(version.key(), prefix.length(), delimiter);
                 Child child = subtree == null
-                        ? new Child(version.key(), false, 1, version.keyValueLength(), true)
+                        ? new Child(
+                                version.key(),
+                                false,
+                                1,
+                                version.keyValueLength(),
+                                true,
+                                version.createRevision(),
+                                version.lease())
                         : measure(txn, view, subtree, level);
                 children.add(child);
                 nameBytes += child.name().length();
@@ -238,7 +248,7 @@ public final class KeyBrowser {
                 exact = false;
             }
         }
-        return new Child(prefix, true, keys, bytes, exact);
+        return new Child(prefix, true, keys, bytes, exact, 0, 0);
     }
 
     /** Samples evenly spaced blocks. Returns {@code fallback} if it finds only tombstones. */

@@ -3,7 +3,6 @@ package io.metastore.server.internal.features.backup.s3;
 import io.metastore.internal.tls.DefaultCas;
 import io.metastore.internal.tls.Pem;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import javax.net.ssl.TrustManagerFactory;
@@ -22,12 +21,11 @@ import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 final class HttpTransport implements SdkHttpClient {
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final Proxies proxies;
     private final SdkHttpClient uploads;
     private final SdkHttpClient others;
 
     HttpTransport(S3Settings settings, Duration idleTimeout) throws IOException {
-        proxies = new Proxies(settings.environment());
+        Proxies proxies = new Proxies(settings.environment());
         Apache5HttpClient.Builder client = Apache5HttpClient.builder()
                 .connectionTimeout(Duration.ofSeconds(10))
                 .expectContinueEnabled(false)
@@ -41,7 +39,8 @@ final class HttpTransport implements SdkHttpClient {
         if (!settings.caFile().isEmpty()) {
             client.tlsTrustManagersProvider(trust(settings)::getTrustManagers);
         }
-        uploads = client.socketTimeout(S3Upload.timeout(idleTimeout, S3Upload.MIN_PART_BYTES))
+        uploads = client.socketTimeout(
+                        S3Upload.timeout(idleTimeout, S3Upload.MIN_PART_BYTES, S3Upload.MIN_BYTES_PER_TIMEOUT))
                 .build();
         others = client.socketTimeout(idleTimeout).build();
     }
@@ -63,20 +62,14 @@ final class HttpTransport implements SdkHttpClient {
         boolean isUpload = head.method() == SdkHttpMethod.PUT
                 || (head.method() == SdkHttpMethod.POST
                         && head.rawQueryParameters().containsKey("uploadId"));
-        try {
-            return (isUpload ? uploads : others)
-                    .prepareRequest(HttpExecuteRequest.builder()
-                            // Without this header, HttpClient offers a plain store an upgrade to TLS, which Envoy
-                            // refuses.
-                            .request(proxies.withLogin(head).toBuilder()
-                                    .putHeader("Connection", "keep-alive")
-                                    .build())
-                            .contentStreamProvider(
-                                    request.contentStreamProvider().orElse(null))
-                            .build());
-        } catch (IOException invalidProxy) {
-            throw new UncheckedIOException(invalidProxy);
-        }
+        // Without this header, HttpClient offers a plain store an upgrade to TLS, which Envoy refuses.
+        SdkHttpRequest keptAlive =
+                head.toBuilder().putHeader("Connection", "keep-alive").build();
+        return (isUpload ? uploads : others)
+                .prepareRequest(HttpExecuteRequest.builder()
+                        .request(keptAlive)
+                        .contentStreamProvider(request.contentStreamProvider().orElse(null))
+                        .build());
     }
 
     @Override

@@ -8,21 +8,20 @@ import java.math.BigInteger;
 import java.net.ProxySelector;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.charset.StandardCharsets;
-import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.hc.client5.http.auth.AuthScope;
 import org.apache.hc.client5.http.auth.CredentialsStore;
 import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
+import org.apache.hc.client5.http.impl.auth.BasicScheme;
 import org.apache.hc.client5.http.impl.auth.SystemDefaultCredentialsProvider;
 import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
+import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.protocol.HttpContext;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.http.SdkHttpRequest;
 
 /** Applies {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY}, or else the JVM's proxy settings. */
 final class Proxies extends SystemDefaultRoutePlanner {
@@ -52,24 +51,15 @@ final class Proxies extends SystemDefaultRoutePlanner {
         HttpHost host = new HttpHost(proxy.getHost(), proxy.getPort() < 0 ? 80 : proxy.getPort());
         if (proxy.getUserInfo() != null) {
             String[] login = proxy.getUserInfo().split(":", 2);
-            logins.setCredentials(
-                    new AuthScope(host),
-                    new UsernamePasswordCredentials(login[0], (login.length > 1 ? login[1] : "").toCharArray()));
+            var credentials =
+                    new UsernamePasswordCredentials(login[0], (login.length > 1 ? login[1] : "").toCharArray());
+            logins.setCredentials(new AuthScope(host), credentials);
+            // A challenge can arrive in the middle of an upload, and a proxy may close the connection after it.
+            BasicScheme preemptive = new BasicScheme();
+            preemptive.initPreemptive(credentials);
+            HttpClientContext.cast(context).resetAuthExchange(host, preemptive);
         }
         return host;
-    }
-
-    /** Without a tunnel, the login must not wait for a challenge, because that would arrive in the middle of an upload. */
-    SdkHttpRequest withLogin(SdkHttpRequest request) throws IOException {
-        URI target = request.getUri();
-        String login = proxyFor(target).map(URI::getUserInfo).orElse(null);
-        if (login == null || isTls(target)) {
-            return request;
-        }
-        String encoded = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
-        return request.toBuilder()
-                .putHeader("Proxy-Authorization", "Basic " + encoded)
-                .build();
     }
 
     Optional<URI> proxyFor(URI target) throws IOException {

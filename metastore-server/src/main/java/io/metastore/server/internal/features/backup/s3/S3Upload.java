@@ -19,21 +19,24 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ChecksumAlgorithm;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
+import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
 /** Writes an object with one request, or as a multipart upload if it is large. It holds one part in memory. */
 final class S3Upload implements Upload {
     /** S3's minimum for every part but the last. */
     static final int MIN_PART_BYTES = 5 << 20;
     /** The slowest supported link sends this much per idle timeout. */
-    private static final int MIN_BYTES_PER_TIMEOUT = 160 << 10;
+    static final int MIN_BYTES_PER_TIMEOUT = 160 << 10;
     /** Fewer than the 10,000 parts that S3 allows, because the expected size is approximate. */
     private static final int PLANNED_PARTS = 9_900;
     /** The smallest usual send buffer. A body that fits is written before the store can close the connection. */
@@ -50,6 +53,7 @@ final class S3Upload implements Upload {
     private final List<CompletedPart> parts = new ArrayList<>();
     private ByteString pending = ByteString.EMPTY;
     private long totalBytes;
+    private int bytesPerTimeout = 100 * MIN_BYTES_PER_TIMEOUT;
     private @Nullable String uploadId;
 
     S3Upload(S3Storage storage, S3Location object, long expectedBytes) {
@@ -66,14 +70,25 @@ final class S3Upload implements Upload {
     }
 
     /** The limit for one attempt to send a body. Sockets have no write timeout. */
-    static Duration timeout(Duration idleTimeout, int bytes) {
-        return idleTimeout.plus(idleTimeout.multipliedBy(bytes).dividedBy(MIN_BYTES_PER_TIMEOUT));
+    static Duration timeout(Duration idleTimeout, int bytes, int bytesPerTimeout) {
+        return idleTimeout.plus(idleTimeout.multipliedBy(bytes).dividedBy(bytesPerTimeout));
     }
 
-    private AwsRequestOverrideConfiguration timeoutFor(int bytes) {
-        return AwsRequestOverrideConfiguration.builder()
-                .apiCallAttemptTimeout(timeout(storage.idleTimeout(), bytes))
-                .build();
+    /** Expects a fast link at first, so that a silent connection is soon replaced, and a ten times slower one after each timeout. */
+    private <T> T send(int bytes, Function<AwsRequestOverrideConfiguration, T> request) {
+        while (true) {
+            Duration limit = timeout(storage.idleTimeout(), bytes, bytesPerTimeout);
+            try {
+                return request.apply(AwsRequestOverrideConfiguration.builder()
+                        .apiCallTimeout(limit)
+                        .build());
+            } catch (ApiCallTimeoutException late) {
+                if (bytesPerTimeout <= MIN_BYTES_PER_TIMEOUT) {
+                    throw late;
+                }
+                bytesPerTimeout /= 10;
+            }
+        }
     }
 
     @Override
@@ -102,17 +117,19 @@ final class S3Upload implements Upload {
                     .uploadId();
         }
         int number = parts.size() + 1;
+        UploadPartRequest.Builder part = UploadPartRequest.builder()
+                .bucket(object.bucket())
+                .key(object.key())
+                .uploadId(uploadId)
+                .partNumber(number)
+                .checksumCRC32(crc32())
+                .contentMD5(md5());
         String etag = storage.call(
                         object,
-                        s3 -> s3.uploadPart(
-                                part -> part.bucket(object.bucket())
-                                        .key(object.key())
-                                        .uploadId(uploadId)
-                                        .partNumber(number)
-                                        .overrideConfiguration(timeoutFor(pending.size()))
-                                        .checksumCRC32(crc32())
-                                        .contentMD5(md5()),
-                                body()))
+                        s3 -> send(
+                                pending.size(),
+                                limit -> s3.uploadPart(
+                                        part.overrideConfiguration(limit).build(), body())))
                 .eTag();
         parts.add(CompletedPart.builder()
                 .partNumber(number)
@@ -141,12 +158,14 @@ final class S3Upload implements Upload {
             storage.create(
                     object,
                     isNew,
-                    (s3, condition) -> s3.completeMultipartUpload(complete -> complete.bucket(object.bucket())
-                            .key(object.key())
-                            .ifNoneMatch(condition)
-                            .overrideConfiguration(timeoutFor(partBytes))
-                            .uploadId(uploadId)
-                            .multipartUpload(upload -> upload.parts(parts))));
+                    (s3, condition) -> send(
+                            partBytes,
+                            limit -> s3.completeMultipartUpload(complete -> complete.bucket(object.bucket())
+                                    .key(object.key())
+                                    .ifNoneMatch(condition)
+                                    .overrideConfiguration(limit)
+                                    .uploadId(uploadId)
+                                    .multipartUpload(upload -> upload.parts(parts)))));
         } catch (StoreUnavailableException failure) {
             // An attempt whose response was lost may have completed the upload.
             if (!S3Storage.errorCode(failure.getCause()).equals("NoSuchUpload")
@@ -176,16 +195,18 @@ final class S3Upload implements Upload {
 
     private PutObjectResponse put(S3Client s3, @Nullable String condition) {
         try {
-            return s3.putObject(
-                    put -> put.bucket(object.bucket())
-                            .key(object.key())
-                            .ifNoneMatch(condition)
-                            .overrideConfiguration(timeoutFor(pending.size()))
-                            .serverSideEncryption(encryption)
-                            .ssekmsKeyId(kmsKeyId)
-                            .checksumCRC32(crc32())
-                            .contentMD5(md5()),
-                    body());
+            return send(
+                    pending.size(),
+                    limit -> s3.putObject(
+                            put -> put.bucket(object.bucket())
+                                    .key(object.key())
+                                    .ifNoneMatch(condition)
+                                    .overrideConfiguration(limit)
+                                    .serverSideEncryption(encryption)
+                                    .ssekmsKeyId(kmsKeyId)
+                                    .checksumCRC32(crc32())
+                                    .contentMD5(md5()),
+                            body()));
         } catch (SdkClientException | UncheckedIOException failure) {
             throw pending.size() > SOCKET_BUFFER_BYTES ? new NoResponseException(failure) : failure;
         }

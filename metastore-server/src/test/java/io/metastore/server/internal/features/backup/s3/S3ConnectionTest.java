@@ -103,7 +103,7 @@ class S3ConnectionTest {
             }
             return 0;
         };
-        upload(Duration.ofMillis(250));
+        upload(Duration.ofSeconds(4)); // the limit for the slowest link would exceed the test's timeout
     }
 
     @ParameterizedTest
@@ -371,7 +371,7 @@ class S3ConnectionTest {
     }
 
     @Test
-    void tunnelsThroughTheHttpsProxyWithItsLogin() throws Exception {
+    void tunnelsThroughTheHttpsProxyWithoutAChallenge() throws Exception {
         try (ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             environment.put("https_proxy", "user:pass@127.0.0.1:" + proxy.getLocalPort());
             FutureTask<String> request = new FutureTask<>(this::accessKey);
@@ -382,12 +382,7 @@ class S3ConnectionTest {
                 BufferedReader head =
                         new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.UTF_8));
                 assertThat(head.lines().takeWhile(line -> !line.isEmpty()))
-                        .contains("CONNECT 127.0.0.1:" + s3.port() + " HTTP/1.1");
-                client.getOutputStream()
-                        .write(
-                                "HTTP/1.1 407 Login\r\nProxy-Authenticate: Basic realm=\"r\"\r\nContent-Length: 0\r\n\r\n"
-                                        .getBytes(StandardCharsets.UTF_8));
-                assertThat(head.lines().takeWhile(line -> !line.isEmpty())).contains("Proxy-Authorization: " + LOGIN);
+                        .contains("CONNECT 127.0.0.1:" + s3.port() + " HTTP/1.1", "Proxy-Authorization: " + LOGIN);
                 client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.UTF_8));
                 new Thread(new FutureTask<>(() -> client.getInputStream().transferTo(store.getOutputStream()))).start();
                 new Thread(new FutureTask<>(() -> store.getInputStream().transferTo(client.getOutputStream()))).start();

@@ -66,7 +66,7 @@ public final class SnapshotDownload {
     /**
      * Blocks until an owner-only, verified and fsynced file has replaced {@code file}. The timeout applies to each chunk.
      *
-     * @return false if the member reports that no quorum has confirmed its state
+     * @return false if the member reports that no quorum has confirmed its state. Such a snapshot replaces no file
      * @throws CallException if the member fails or rejects the call
      */
     public static boolean save(Invoker invoker, Path file) throws IOException, InterruptedException {
@@ -87,6 +87,10 @@ public final class SnapshotDownload {
                 OutputStream content = Channels.newOutputStream(out.channel().truncate(0));
                 return new SnapshotDownload(route, maxSilence, onChunk).fetch(channel, content);
             });
+            if (!confirmed && Files.exists(file) && Files.size(file) > 0) {
+                throw new IOException(
+                        file + " was not replaced: " + UNCONFIRMED_WARNING + ". To keep it, save it under a new name");
+            }
             out.rename();
         } catch (ClosedByInterruptException stopped) {
             throw new InterruptedException(stopped.toString());

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -55,6 +56,23 @@ class SnapshotDownloadTest {
         assertThat(directory).isEmptyDirectory();
     }
 
+    @Test
+    void unconfirmedSnapshotCreatesAFileButReplacesNone() throws Exception {
+        Member member = new Member(
+                EtcdError.INVALID_AUTH_TOKEN.text(),
+                Hashing.sha256().hashBytes(DATABASE).asBytes());
+        member.trailers.put(SnapshotDownload.UNCONFIRMED, "true");
+        Path file = directory.resolve("saved.db");
+        save(member);
+        assertThat(file).hasSize(DATABASE.length + 32);
+        Files.writeString(file, "newer");
+
+        assertThatThrownBy(() -> save(member)).hasMessageContaining("was not replaced");
+
+        assertThat(file).hasContent("newer");
+        assertThat(directory.toFile().list()).hasSize(1);
+    }
+
     private void save(Member member) throws Exception {
         String name = InProcessServerBuilder.generateName();
         Server server = InProcessServerBuilder.forName(name)
@@ -76,6 +94,7 @@ class SnapshotDownloadTest {
     /** Rejects snapshots until the second login. */
     private static final class Member implements AuthGrpc.AsyncService, MaintenanceGrpc.AsyncService {
         private final AtomicInteger logins = new AtomicInteger();
+        private final Metadata trailers = new Metadata();
         private final String error;
         private final byte[] checksum;
 
@@ -103,7 +122,7 @@ class SnapshotDownloadTest {
                         .setBlob(ByteString.copyFrom(blob))
                         .build());
             }
-            response.onCompleted();
+            response.onError(Status.OK.asException(trailers)); // an observer has no other way to send trailers
         }
     }
 }

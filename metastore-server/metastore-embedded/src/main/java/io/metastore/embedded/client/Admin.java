@@ -56,7 +56,7 @@ public interface Admin {
      * complete and verified one. The timeout applies to each chunk.
      *
      * <p>The backup has every write that was acknowledged before this call. A member that has no leader for 7 s cannot know
-     * those writes. It sends the state that it has, and this method logs a warning.
+     * those writes. It sends the state that it has, and this method logs a warning, or throws rather than replace a file.
      */
     void snapshot(Path file) throws IOException;
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authorizes the watches of one stream. The credentials are checked when a watch is created. The watch
  * then lasts until the first log entry after which its user may not read the range, even if the token expires. A new password
- * or a logout ends a stream that has a token.
+ * or a logout ends a stream that has a token, and a Raft snapshot one that has a simple token.
  *
  * <p>The apply thread checks the watched ranges at each change, so a later grant cannot hide a revocation from the stream's lane.
  * The guard keeps no permissions, because a copy for each stream would outgrow the heap.
@@ -174,6 +174,11 @@ final class AccessGuard implements WatchGuard, AuthFeed.Subscriber {
         }
         if (!after.enabled()) {
             return;
+        }
+        String token = credentials.token();
+        // The skipped entries may hold a logout, so a Raft snapshot ends all simple tokens.
+        if (skipped && user != null && token != null && SimpleTokens.entryOf(token) != 0 && identify(after) == null) {
+            requireLogin();
         }
         if (user == null && !before.enabled()) {
             user = identify(after);

@@ -268,6 +268,15 @@ class RevocationTest {
     }
 
     @Test
+    void snapshotThatMayHideALogoutEndsTheStreamBeforeAnyLaterEvent(@TempDir Path directory) throws Exception {
+        WatchCall alice = watching(JAVA, key("a"));
+
+        member.state.loadFrom(snapshotAfter(directory, leader -> {}));
+
+        expectOnlyLogin(alice);
+    }
+
+    @Test
     void newPasswordEndsTheStreamBeforeAnyLaterEvent() throws Exception {
         WatchCall alice = watching(JAVA, key("a"));
         member.put("other", "queues the event loop's task");

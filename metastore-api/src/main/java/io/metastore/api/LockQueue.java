@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Reads the queue of a lock or election. A waiter's key is the name, a slash and a lease ID. Other keys below the name belong
+ * Reads the queue of a lock or election. A waiter's key has a lease, and is the name, a slash and an ID. Other keys below the name belong
  * to the application or to a nested lock, although etcd counts them as waiters. Internal to the server and its Java client.
  */
 public final class LockQueue {
@@ -36,14 +36,14 @@ public final class LockQueue {
         this.order = query.getSortOrder() == RangeRequest.SortOrder.DESCEND ? oldestFirst.reversed() : oldestFirst;
     }
 
-    /** Whether a key is that of a waiter, given its part after the name and the slash. */
-    public static boolean isWaiterId(String suffix) {
-        return WAITER_ID.matcher(suffix).matches();
+    /** Whether a key is that of a waiter, given its part after the name and the slash, and its lease or 0. */
+    public static boolean isWaiter(String suffix, long lease) {
+        return lease != 0 && WAITER_ID.matcher(suffix).matches();
     }
 
     /** Whether a key that starts with the prefix is that of a waiter. */
     public static boolean isWaiter(ByteString prefix, KeyValue entry) {
-        return isWaiterId(entry.getKey().substring(prefix.size()).toStringUtf8());
+        return isWaiter(entry.getKey().substring(prefix.size()).toStringUtf8(), entry.getLease());
     }
 
     /**
@@ -51,6 +51,7 @@ public final class LockQueue {
      * unless that finds another key.
      *
      * @param query reads the name and a slash as a prefix, with a limit, sorted by create revision
+     * @param store must report each key's lease, also for a keys-only request
      */
     public static CompletableFuture<RangeResponse> read(
             RangeRequest query, Function<RangeRequest, CompletableFuture<RangeResponse>> store) {

@@ -52,7 +52,7 @@ public final class LeaderObserver extends Recipe {
     void runOnce() {
         List<KeyValue> candidates = new ArrayList<>();
         long next = scan(client, Query.prefix(prefix), entry -> {
-                    if (isCandidate(entry.key())) {
+                    if (isCandidate(entry)) {
                         candidates.add(entry);
                     }
                 })
@@ -70,7 +70,7 @@ public final class LeaderObserver extends Recipe {
         awaitSignal(
                 client.watchPrefix(prefix, next, event -> {
                     if (oldest.isEmpty()
-                            ? isCandidate(event.key())
+                            ? event.current().filter(this::isCandidate).isPresent()
                             : oldest.get().key().equals(event.key())) {
                         changed.complete(event);
                     }
@@ -78,7 +78,7 @@ public final class LeaderObserver extends Recipe {
                 changed);
     }
 
-    private boolean isCandidate(String key) {
-        return LockQueue.isWaiterId(key.substring(prefix.length()));
+    private boolean isCandidate(KeyValue entry) {
+        return LockQueue.isWaiter(entry.key().substring(prefix.length()), entry.leaseId());
     }
 }

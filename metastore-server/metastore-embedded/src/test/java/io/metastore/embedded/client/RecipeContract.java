@@ -34,6 +34,7 @@ abstract class RecipeContract {
         BlockingQueue<Leadership> terms = new LinkedBlockingQueue<>();
         BlockingQueue<Optional<Leader>> seen = new LinkedBlockingQueue<>();
         client.put("job/shards", "not a candidate");
+        client.put("job/42", "no candidate either, because it has no lease");
         client.withLockTtl(TTL).campaign("job/eu", "leader of another election");
         try (LeaderObserver observer = LeaderObserver.start(client, "job", seen::add)) {
             assertThat(seen.take()).isEmpty();

@@ -26,6 +26,9 @@ public record Locks(Watches watches, Leases leases) {
     /** A failover or an election takes less than this. */
     private static final Duration MAX_FAILOVER = Duration.ofSeconds(5);
 
+    /** So many values of the default maximum size fit into a response with the smallest budget. */
+    private static final int LARGEST_VALUES_PER_PAGE = 16;
+
     KvCalls kv() {
         return watches.kv();
     }
@@ -89,7 +92,24 @@ public record Locks(Watches watches, Leases leases) {
     }
 
     CompletableFuture<RangeResponse> waiters(RangeRequest query) {
-        return LockQueue.read(query, request -> rpc().call(KVGrpc.getRangeMethod(), request));
+        return LockQueue.read(query, this::rangeWithLeases);
+    }
+
+    /** etcd 3.7 omits the leases from a keys-only range (https://github.com/etcd-io/etcd/issues/22209). */
+    private CompletableFuture<RangeResponse> rangeWithLeases(RangeRequest request) {
+        return range(request).thenCompose(page -> {
+            if (!request.getKeysOnly() || page.getKvsList().stream().anyMatch(entry -> entry.getLease() != 0)) {
+                return CompletableFuture.completedFuture(page);
+            }
+            RangeRequest.Builder whole = request.toBuilder().setKeysOnly(false);
+            return range(whole.build())
+                    .exceptionallyCompose(failure ->
+                            range(whole.setLimit(LARGEST_VALUES_PER_PAGE).build()));
+        });
+    }
+
+    private CompletableFuture<RangeResponse> range(RangeRequest request) {
+        return rpc().call(KVGrpc.getRangeMethod(), request);
     }
 
     private static String prefix(String name) {

@@ -262,7 +262,7 @@ class ElectionServiceTest {
     void otherKeysBelowTheNameAreNoCandidates() throws Exception {
         Observer observer = new Observer("e");
         for (int i = 0; i < 600; i++) {
-            for (String key : new String[] {"e/0/" + i, "e/a1x" + i}) {
+            for (String key : new String[] {"e/0/" + i, "e/a1x" + i, "e/42"}) {
                 var unused =
                         kv.put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).build());
             }

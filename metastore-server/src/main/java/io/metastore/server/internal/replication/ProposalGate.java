@@ -3,7 +3,9 @@ package io.metastore.server.internal.replication;
 import com.google.common.annotations.VisibleForTesting;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.EntryCommands;
@@ -17,6 +19,11 @@ import org.jspecify.annotations.Nullable;
 public final class ProposalGate {
     /** A command adds its caller to a request, and a standby adds smaller records to a large one. */
     private static final int COMMAND_OVERHEAD_BYTES = 256 << 10;
+
+    /** The longest key with the smallest budget. RocksDB keeps copies of each file's first and last key outside its cache. */
+    private static final int MIN_KEY_LIMIT = 64 << 10;
+
+    private static final int HEAP_BYTES_PER_KEY_BYTE = 2048;
 
     private final StateMachine state;
     private final ToIntFunction<Command> levelOf;
@@ -34,7 +41,8 @@ public final class ProposalGate {
     /** Returns the status that rejects a command of this encoded size, or null. */
     @Nullable
     Status refusal(Command command, int bytes) {
-        long maxBytes = state.members().levels().capacity().getRequestBytes();
+        Capacity capacity = state.members().levels().capacity();
+        long maxBytes = capacity.getRequestBytes();
         if (bytes - COMMAND_OVERHEAD_BYTES > maxBytes) {
             return Status.RESOURCE_EXHAUSTED.withDescription(String.format(
                     Locale.ROOT,
@@ -42,7 +50,31 @@ public final class ProposalGate {
                     bytes,
                     maxBytes));
         }
+        int keyBytes = bytes > MIN_KEY_LIMIT ? longestKey(command) : 0;
+        long maxKeyBytes = Math.max(MIN_KEY_LIMIT, capacity.getHeapBytes() / HEAP_BYTES_PER_KEY_BYTE);
+        if (keyBytes > maxKeyBytes) {
+            return Status.INVALID_ARGUMENT.withDescription(
+                    "metastore: key is too long for the smallest member's memory (" + keyBytes + " vs. " + maxKeyBytes
+                            + " bytes); shorten it, or raise --memory-budget");
+        }
         return refusalByState(command);
+    }
+
+    /** The length of the longest key that a client's command may put. */
+    private static int longestKey(Command command) {
+        Command plain = command instanceof Command.Asked asked ? asked.command() : command;
+        if (plain instanceof Command.Put put) {
+            return put.request().getKey().size();
+        }
+        return plain instanceof Command.Txn txn ? longestKey(txn.request()) : 0;
+    }
+
+    private static int longestKey(TxnRequest txn) {
+        return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+                .mapToInt(op -> op.hasRequestTxn()
+                        ? longestKey(op.getRequestTxn())
+                        : op.getRequestPut().getKey().size())
+                .reduce(0, Math::max);
     }
 
     /** Checks a forwarded entry on the leader. Its sender may lag behind. */

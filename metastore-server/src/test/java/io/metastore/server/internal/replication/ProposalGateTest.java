@@ -2,9 +2,14 @@ package io.metastore.server.internal.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.api.log.StandbyStep;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.MemoryEngine;
@@ -63,6 +68,28 @@ class ProposalGateTest {
     }
 
     @Test
+    void smallestMemberLimitsTheKeysOfPutsButNotOfDeletes() {
+        apply(profile(1, FeatureLevel.MINIMUM));
+        ByteString longest = ByteString.copyFrom(new byte[256 << 10]);
+        ByteString tooLong = longest.concat(ByteString.copyFromUtf8("x"));
+        PutRequest put = PutRequest.newBuilder().setKey(tooLong).build();
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        txn.addFailureBuilder().getRequestTxnBuilder().addSuccessBuilder().setRequestPut(put);
+
+        for (Command command :
+                List.of(new Command.Put(put), new Command.Asked(new Caller("root", 1), new Command.Txn(txn.build())))) {
+            assertThat(gate.refusal(command, 1 << 20).getDescription()).contains("key is too long");
+        }
+        assertThat(gate.refusal(new Command.Put(put.toBuilder().setKey(longest).build()), 1 << 20))
+                .isNull();
+        assertThat(gate.refusal(
+                        new Command.DeleteRange(
+                                DeleteRangeRequest.newBuilder().setKey(tooLong).build()),
+                        1 << 20))
+                .isNull();
+    }
+
+    @Test
     void olderReleaseJoinsOnlyAtItsOwnLevel() {
         Command publish = new Command.PublishMember(JOINER.started("b", List.of()));
         EntryCommands older = new EntryCommands(2, 1, List.of(publish, profile(2, FeatureLevel.MINIMUM)));
@@ -80,7 +107,7 @@ class ProposalGateTest {
                 .setMemberId(member)
                 .setSupportedLevel(level)
                 .setAcceptedLevel(level)
-                .setCapacity(Capacity.newBuilder().setRequestBytes(2 << 20))
+                .setCapacity(Capacity.newBuilder().setRequestBytes(2 << 20).setHeapBytes(512 << 20))
                 .build();
         return new Command.MergeLevels(state.members().levels().with(profile, 1).toRecord());
     }

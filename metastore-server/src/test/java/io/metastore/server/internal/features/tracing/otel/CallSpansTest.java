@@ -352,7 +352,7 @@ class CallSpansTest {
     void largeKeysAndTracestateDoNotEnlargeSpans() throws Exception {
         String state = "a=" + "x".repeat(250) + ",b=" + "x".repeat(250) + ",c=" + "x".repeat(250);
         KVGrpc.newBlockingStub(traced("01", state))
-                .put(PUT.toBuilder().setKey(copyFromUtf8("x".repeat(100_000))).build());
+                .put(PUT.toBuilder().setKey(copyFromUtf8("x".repeat(60_000))).build());
 
         assertThat(attributes(await("put"))).isEqualTo(Map.of("key", "x".repeat(256) + "..."));
         assertThat(await("put").getSpanContext().getTraceState().isEmpty()).isTrue();

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.client.Credentials;
 import io.metastore.embedded.testing.MetaStoreTest;
 import io.metastore.embedded.testing.TestCluster;
+import io.metastore.spring.RemoteBuilderCustomizer;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.util.StringUtils;
 
@@ -70,6 +73,7 @@ class SettingsServiceTest {
                 changeGreeting(http);
                 assertThat(service.getEnvironment().getProperty("database.url")).isEqualTo("s3cret-value");
                 assertThat(get(http, "/actuator/env", 200)).contains("database.url", "metastore.password");
+                assertThat(get(http, "/actuator/configprops/metastore", 200)).contains("lockTtl", "password");
                 assertThat(List.of("env", "configprops", "health", "beans")).allSatisfy(endpoint -> {
                     assertThat(get(http, "/actuator/" + endpoint, 200)).doesNotContain("s3cret");
                 });
@@ -84,6 +88,40 @@ class SettingsServiceTest {
         get(http(endpoint.toString()), "/health", 200); // the member listens beside the Netty of Spring Boot
         try (var service = start("--metastore.data-dir=", "--metastore.endpoints=" + endpoint)) {
             changeGreeting(http(service));
+        }
+    }
+
+    record Vault(String password) {
+        Credentials login() {
+            return new Credentials("service", password);
+        }
+    }
+
+    static class Rotation {
+        @Bean
+        Vault vault() {
+            return new Vault("first");
+        }
+
+        @Bean
+        RemoteBuilderCustomizer rotation(Vault vault) {
+            return builder -> builder.credentials(vault::login);
+        }
+    }
+
+    @Test
+    void customizedClientImportsBeforeTheWebServerStarts() {
+        try (TestCluster cluster = TestCluster.builder().auth(true).start()) {
+            cluster.addUser("service", "first", "config/");
+            // The start would fail if the web server had read this property before the import.
+            cluster.client().put("config/server.compression.enabled", "true");
+            String[] arguments = {
+                "--server.port=0", "--metastore.data-dir=", "--metastore.endpoints=" + cluster.connectString()
+            };
+            try (var service =
+                    SpringApplication.run(new Class<?>[] {SettingsService.class, Rotation.class}, arguments)) {
+                changeGreeting(http(service));
+            }
         }
     }
 

@@ -3,7 +3,6 @@ package io.metastore.spring;
 import static io.metastore.spring.InvalidSettingsException.check;
 
 import java.util.List;
-import java.util.Map;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.boot.context.config.ConfigData;
@@ -15,18 +14,19 @@ import org.springframework.boot.context.config.ConfigDataLocationResolverContext
 import org.springframework.boot.context.config.ConfigDataResource;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.MapPropertySource;
+import org.springframework.context.aot.AbstractAotProcessor;
+import org.springframework.core.SpringProperties;
 
 /**
  * Handles {@code spring.config.import=metastore:prefix/}. While Spring reads its files, this only reserves the import's place
- * among the property sources, and it loads the keys as the first step of the context's refresh. Any earlier, profiles and
+ * among the property sources, and {@link PendingImport} loads the keys during the context's refresh. Any earlier, profiles and
  * tests could still change the starter's properties, logging would be off, and a failed start would not close the member.
  */
 final class ConfigImport
         implements ConfigDataLocationResolver<ConfigImport.Resource>,
                 ConfigDataLoader<ConfigImport.Resource>,
                 ApplicationContextInitializer<ConfigurableApplicationContext> {
-    private static final String SCHEME = "metastore:";
+    static final String SCHEME = "metastore:";
 
     @Override
     public boolean isResolvable(ConfigDataLocationResolverContext context, ConfigDataLocation location) {
@@ -63,17 +63,8 @@ final class ConfigImport
         check(
                 reservations.size() < 2,
                 "import only one MetaStore prefix, because two could show half of a transaction");
-        for (Reservation reserved : reservations) {
-            ImportedConfig.load(context, reserved.getName(), reserved.resource.prefix, reserved.resource.optional);
-        }
-    }
-
-    private static final class Reservation extends MapPropertySource {
-        final Resource resource;
-
-        Reservation(Resource resource) {
-            super("reserved for " + resource, Map.of());
-            this.resource = resource;
+        if (!reservations.isEmpty() && !SpringProperties.getFlag(AbstractAotProcessor.AOT_PROCESSING)) {
+            PendingImport.begin(context, reservations.get(0));
         }
     }
 

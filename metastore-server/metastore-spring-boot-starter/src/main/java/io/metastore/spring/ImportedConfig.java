@@ -1,5 +1,8 @@
 package io.metastore.spring;
 
+import static org.springframework.context.support.AbstractApplicationContext.APPLICATION_EVENT_MULTICASTER_BEAN_NAME;
+
+import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.embedded.recipes.PrefixCache;
 import java.time.Duration;
@@ -20,6 +23,7 @@ import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ApplicationContextEvent;
+import org.springframework.context.event.ApplicationEventMulticaster;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.env.MapPropertySource;
@@ -45,26 +49,27 @@ final class ImportedConfig implements ApplicationListener<ApplicationContextEven
     private boolean loading = true;
 
     private ImportedConfig(
-            ConfigurableApplicationContext context, String reservation, String prefix, Connection.Open store) {
+            ConfigurableApplicationContext context, String reservation, String prefix, MetaStoreClient client) {
         this.context = context;
         this.prefix = prefix;
         this.sourceName = "metastore:" + prefix;
+        context.getEnvironment().getPropertySources().remove(sourceName); // a copy from the parent context
         context.getEnvironment().getPropertySources().replace(reservation, new MapPropertySource(sourceName, Map.of()));
-        this.cache = PrefixCache.startByRevision(store.client(), prefix, this::onRevision);
+        this.cache = PrefixCache.startByRevision(client, prefix, this::onRevision);
     }
 
-    /** Replaces the property source {@code reservation}, and follows the prefix until the context closes. */
-    static void load(ConfigurableApplicationContext context, String reservation, String prefix, boolean optional) {
-        Connection.Open store = Connection.in(context.getBeanFactory()).open();
-        ImportedConfig config = new ImportedConfig(context, reservation, prefix, store);
+    /** Replaces the reservation, and follows the prefix until the context closes. Returns the names of the first properties. */
+    static Set<String> load(
+            ConfigurableApplicationContext context, Reservation reservation, MetaStoreClient client, Duration timeout) {
+        ImportedConfig config = new ImportedConfig(context, reservation.getName(), reservation.resource.prefix, client);
         // A failed start publishes no ContextClosedEvent.
         ((DefaultSingletonBeanRegistry) context.getBeanFactory())
                 .registerDisposableBean("metaStoreConfig", config::close);
         context.addApplicationListener(config);
-        config.awaitKeys(store.properties().timeout(), optional);
+        return config.awaitKeys(timeout, reservation.resource.optional);
     }
 
-    private void awaitKeys(Duration timeout, boolean optional) {
+    private Set<String> awaitKeys(Duration timeout, boolean optional) {
         try {
             cache.whenReady().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException unreachable) {
@@ -86,6 +91,7 @@ final class ImportedConfig implements ApplicationListener<ApplicationContextEven
         }
         synchronized (this) {
             loading = false;
+            return properties.keySet();
         }
     }
 
@@ -103,7 +109,10 @@ final class ImportedConfig implements ApplicationListener<ApplicationContextEven
         if (started.join()) {
             ConfigChangedEvent change = apply(events);
             if (!change.changed().isEmpty()) {
-                context.publishEvent(change);
+                // Not publishEvent, which also notifies the parent context, although that has an environment of its
+                // own.
+                context.getBean(APPLICATION_EVENT_MULTICASTER_BEAN_NAME, ApplicationEventMulticaster.class)
+                        .multicastEvent(change);
             }
         }
     }
@@ -125,7 +134,7 @@ final class ImportedConfig implements ApplicationListener<ApplicationContextEven
                 .filter(name -> !Objects.equals(before.get(name), after.get(name)))
                 .collect(Collectors.toSet());
         return new ConfigChangedEvent(
-                events.stream().mapToLong(WatchEvent::revision).max().orElse(0), changed, after);
+                context, events.stream().mapToLong(WatchEvent::revision).max().orElse(0), changed, after);
     }
 
     private String propertyName(String key) {

@@ -1,6 +1,7 @@
 package io.metastore.spring;
 
 import static io.metastore.spring.InvalidSettingsException.check;
+import static java.util.Objects.requireNonNull;
 
 import io.metastore.embedded.MetaStore;
 import io.metastore.spring.MetaStoreProperties.Engine;
@@ -49,7 +50,7 @@ final class MemberSettings {
             builder.memoryBudget(properties.memoryBudget().toBytes());
         }
         if (properties.restoreFrom() != null) {
-            builder.restoreFrom(Path.of(properties.restoreFrom()));
+            builder.restoreFrom(Settings.file(properties.restoreFrom()));
         }
         if (Settings.isSet(properties.peerTls())) {
             check(
@@ -63,8 +64,7 @@ final class MemberSettings {
                     : List.of(properties.clientUrl().split(",", -1));
             addTls(builder, "", properties.tls(), "client-url", urls);
         }
-        properties.flags().forEach((key, value) -> {
-            String flag = key.replace('.', '-'); // Spring reads METASTORE_FLAGS_MAX_TXN_OPS as max.txn.ops
+        properties.flags().forEach((flag, value) -> {
             check(
                     !PROPERTY_OF_FLAG.containsKey(flag),
                     "set metastore." + PROPERTY_OF_FLAG.get(flag) + " instead of metastore.flags." + flag);
@@ -104,9 +104,13 @@ final class MemberSettings {
                 !urls.isEmpty()
                         && urls.stream().allMatch(url -> url.toString().strip().startsWith("https://")),
                 property + " needs https in metastore." + urlProperty);
-        builder.flags("--" + side + "cert-file=" + tls.certificate(), "--" + side + "key-file=" + tls.key());
+        builder.flags(
+                "--" + side + "cert-file=" + Settings.file(requireNonNull(tls.certificate())),
+                "--" + side + "key-file=" + Settings.file(requireNonNull(tls.key())));
         if (tls.trustedCa() != null) {
-            builder.flags("--" + side + "trusted-ca-file=" + tls.trustedCa(), "--" + side + "client-cert-auth=true");
+            builder.flags(
+                    "--" + side + "trusted-ca-file=" + Settings.file(tls.trustedCa()),
+                    "--" + side + "client-cert-auth=true");
         }
     }
 }

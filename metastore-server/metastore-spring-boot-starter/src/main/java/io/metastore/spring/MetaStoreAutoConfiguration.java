@@ -5,7 +5,7 @@ import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.metrics.MicrometerMetrics;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -13,38 +13,71 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
 
 /** Supplies a {@link MetaStoreClient} with its health and metrics, and the {@link MetaStore} of an embedded member. */
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
-@Import({Boot3Health.class, Boot4Health.class})
+@Import({Boot3Health.class, Boot4Health.class, CloudRefresh.class})
 public final class MetaStoreAutoConfiguration {
     MetaStoreAutoConfiguration() {}
 
     @Bean
-    static BeanFactoryPostProcessor metaStoreConnectionRegistrar() {
-        return Connection::in;
+    static StoreStartup metaStoreStartup() {
+        return new StoreStartup();
     }
 
-    /** Never lazy, because the peers need this member's vote even if no bean uses it. */
-    @Bean(destroyMethod = "")
+    /** Never lazy, because a rejected login must fail the start. */
+    @Bean
     @Lazy(false)
-    MetaStoreClient metaStoreClient(Connection connection) {
-        return connection.open().client();
-    }
-
-    /** Spring treats the null of a remote cluster as a missing bean. */
-    @Bean(destroyMethod = "")
-    @Nullable
-    MetaStore metaStoreMember(Connection connection) {
-        return connection.open().member();
+    StoreHealth metaStoreHealth(
+            ObjectProvider<MetaStoreClient> clients, Connection connection, ConfigurableEnvironment environment)
+            throws InterruptedException {
+        MetaStoreClient client = clients.getIfUnique();
+        StoreHealth health = new StoreHealth(client == null || connection.isMock(client) ? null : client);
+        health.start(Settings.timeout(environment));
+        return health;
     }
 
     @Bean
     @ConditionalOnMissingBean(ApplicationAvailability.class)
-    StoreAvailability applicationAvailability(Connection connection) {
-        return new StoreAvailability(connection.open());
+    StoreAvailability applicationAvailability(
+            StoreHealth health, Connection connection, ConfigurableEnvironment environment) {
+        Connection.Open store = connection.opened();
+        return new StoreAvailability(
+                Settings.affectsReadiness(environment) ? health::isReady : () -> true,
+                store == null ? null : store.member());
+    }
+
+    /** Only the client bean opens the connection, so a test that replaces it opens none. Spring treats null as a missing bean. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnMissingBean(MetaStoreClient.class)
+    static final class Client {
+        /** Never lazy, because the peers need this member's vote even if no bean uses it. */
+        @Bean(destroyMethod = "")
+        @Lazy(false)
+        MetaStoreClient metaStoreClient(Connection connection) {
+            return connection.open().client();
+        }
+
+        @Bean(destroyMethod = "")
+        @DependsOn("metaStoreClient")
+        @Nullable
+        MetaStore metaStoreMember(Connection connection) {
+            Connection.Open store = connection.opened();
+            return store == null ? null : store.member();
+        }
+
+        /** For Actuator's {@code configprops}. Spring's own binding would accept unknown names, and quote a bad password. */
+        @Bean
+        @DependsOn("metaStoreClient")
+        @Nullable
+        MetaStoreProperties metaStoreProperties(Connection connection) {
+            Connection.Open store = connection.opened();
+            return store == null ? null : store.properties();
+        }
     }
 
     @Configuration(proxyBeanMethods = false)

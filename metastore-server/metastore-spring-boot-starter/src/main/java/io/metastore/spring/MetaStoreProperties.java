@@ -23,6 +23,7 @@ import org.springframework.util.unit.DataSize;
  * @param flags Further server flags of the member, by their names without the leading hyphens.
  * @param peerTls Mutual TLS between the members.
  * @param tls TLS to the remote cluster, or on the member's client URL.
+ * @param sslBundle Name of an SSL bundle with the keys and trust for the remote cluster, in place of metastore.tls.
  * @param tlsServerName Name to verify in the remote members' certificates, instead of each endpoint's host.
  * @param username User that the client logs in as.
  * @param password Password of that user.
@@ -46,6 +47,7 @@ public record MetaStoreProperties(
         @DefaultValue Map<String, String> flags,
         @DefaultValue Tls peerTls,
         @DefaultValue Tls tls,
+        @Nullable String sslBundle,
         @Nullable String tlsServerName,
         @Nullable String username,
         @Nullable String password,

@@ -2,30 +2,90 @@ package io.metastore.spring;
 
 import static io.metastore.spring.InvalidSettingsException.check;
 
+import java.io.FileNotFoundException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.bind.BindContext;
-import org.springframework.boot.context.properties.bind.BindException;
-import org.springframework.boot.context.properties.bind.BindHandler;
-import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
-import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
-import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
-import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
-import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.env.Environment;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
+import org.springframework.boot.env.RandomValuePropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.util.ResourceUtils;
 
 /** Reads the properties, and rejects those that would have no effect or contradict each other. */
 final class Settings {
-    private Settings() {}
+    /** The value of each text with placeholders, so that a {@code ${random.uuid}} does not count as a change. */
+    private final Map<List<String>, String> resolved = new HashMap<>();
 
-    static MetaStoreProperties read(Environment environment) {
+    private @Nullable MetaStoreProperties inUse;
+
+    static MetaStoreProperties defaults() {
+        return new Binder().bindOrCreate("metastore", MetaStoreProperties.class);
+    }
+
+    /** Ignores mistakes in other properties, as do the next two, because the application may have its own client. */
+    static Duration timeout(ConfigurableEnvironment environment) {
+        return one(environment, "timeout", Duration.class).orElse(defaults().timeout());
+    }
+
+    static boolean affectsReadiness(ConfigurableEnvironment environment) {
+        return one(environment, "affects-readiness", Boolean.class).orElse(true);
+    }
+
+    static boolean hasSslBundle(ConfigurableEnvironment environment) {
+        return !one(environment, "ssl-bundle", String.class).orElse("").isEmpty();
+    }
+
+    private static <T> Optional<T> one(ConfigurableEnvironment environment, String property, Class<T> type) {
+        BindResult<T> result = Binder.get(withoutImport(environment)).bind("metastore." + property, type);
+        return result.isBound() ? Optional.of(result.get()) : Optional.empty();
+    }
+
+    /** Resolves a path, or a location with {@code classpath:} or {@code file:}. */
+    static Path file(String location) {
+        if (!location.matches("(classpath|file):.*")) {
+            return Path.of(location);
+        }
+        try {
+            return ResourceUtils.getFile(location).toPath();
+        } catch (FileNotFoundException missing) {
+            throw new InvalidSettingsException(
+                    location + " is missing or inside a jar, from which only metastore.ssl-bundle can read");
+        }
+    }
+
+    /** Returns the properties that differ from those of the last read. */
+    List<String> changedIn(ConfigurableEnvironment environment) {
+        MetaStoreProperties now = bind(environment);
+        return Stream.of(MetaStoreProperties.class.getRecordComponents())
+                .filter(property -> !Objects.equals(
+                        ReflectionUtils.invokeMethod(property.getAccessor(), inUse),
+                        ReflectionUtils.invokeMethod(property.getAccessor(), now)))
+                .map(property -> "metastore." + DataObjectPropertyName.toDashedForm(property.getName()))
+                .toList();
+    }
+
+    /** Checks only the properties that also apply with a {@link MetaStoreConnectionDetails} bean. */
+    MetaStoreProperties readClientProperties(ConfigurableEnvironment environment) {
         MetaStoreProperties properties = bind(environment);
+        check(properties.timeout().toMillis() > 0, "metastore.timeout must be positive");
+        check(properties.lockTtl().toSeconds() > 0, "metastore.lock-ttl must be at least 1s");
+        inUse = properties;
+        return properties;
+    }
+
+    MetaStoreProperties read(ConfigurableEnvironment environment) {
+        MetaStoreProperties properties = readClientProperties(environment);
         // No default: instances that each started a store of their own would all hold the same lock.
         check(
                 Stream.of(!properties.endpoints().isEmpty(), properties.dataDir() != null, properties.temporary())
@@ -40,10 +100,14 @@ final class Settings {
                 properties.tls().certificate(),
                 "tls.key",
                 properties.tls().key());
-        check(properties.timeout().toMillis() > 0, "metastore.timeout must be positive");
-        check(properties.lockTtl().toSeconds() > 0, "metastore.lock-ttl must be at least 1s");
+        check(
+                properties.sslBundle() == null || !isSet(properties.tls()),
+                "set either metastore.ssl-bundle or metastore.tls");
         if (properties.endpoints().isEmpty()) {
             check(properties.tlsServerName() == null, "metastore.tls-server-name needs metastore.endpoints");
+            check(
+                    properties.sslBundle() == null,
+                    "metastore.ssl-bundle needs metastore.endpoints; a member reads the PEM files of metastore.tls");
         } else {
             rejectMemberProperties(properties);
         }
@@ -81,35 +145,21 @@ final class Settings {
                 "metastore.endpoints selects a remote cluster, but these properties configure a member: " + names);
     }
 
-    private static MetaStoreProperties bind(Environment environment) {
+    private MetaStoreProperties bind(ConfigurableEnvironment environment) {
+        ConfigurableEnvironment own = withoutImport(environment);
+        ConfigurableEnvironment stable = Environments.copy(
+                own, source -> source.getName().equals(RandomValuePropertySource.RANDOM_PROPERTY_SOURCE_NAME));
         // Spring's own resolver would keep a placeholder that has no value, and name a directory ${DATA}.
-        Binder binder = new Binder(
-                ConfigurationPropertySources.get(environment),
-                value -> value instanceof String text ? environment.resolveRequiredPlaceholders(text) : value);
-        // The filter exempts system properties and variables, such as the METASTORE_PORT that Kubernetes sets.
-        BindHandler strict = new NoUnboundElementsBindHandler(new EmptyIsUnset(), new UnboundElementsSourceFilter());
-        try {
-            return binder.bindOrCreate("metastore", Bindable.of(MetaStoreProperties.class), strict);
-        } catch (BindException invalid) {
-            Throwable cause = NestedExceptionUtils.getMostSpecificCause(invalid);
-            if (cause instanceof UnboundConfigurationPropertiesException unknown) {
-                throw new InvalidSettingsException("unknown properties: "
-                        + unknown.getUnboundProperties().stream()
-                                .map(property -> property.getName().toString())
-                                .toList());
-            }
-            String name = invalid.getName().toString();
-            throw new InvalidSettingsException(name + " is invalid: "
-                    + (name.endsWith("password") ? "it has a placeholder without a value" : cause.getMessage()));
-        }
+        return new SettingsBinder(
+                        own,
+                        text -> resolved.computeIfAbsent(
+                                List.of(text, stable.resolvePlaceholders(text)),
+                                key -> own.resolveRequiredPlaceholders(text)))
+                .bind();
     }
 
-    /** Lets a profile or a variable unset a property. */
-    private static final class EmptyIsUnset implements BindHandler {
-        @Override
-        public @Nullable Object onSuccess(
-                ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
-            return "".equals(result) ? null : result;
-        }
+    /** A writer of the imported prefix must not redirect the client. */
+    private static ConfigurableEnvironment withoutImport(ConfigurableEnvironment environment) {
+        return Environments.copy(environment, Reservation::isImport);
     }
 }

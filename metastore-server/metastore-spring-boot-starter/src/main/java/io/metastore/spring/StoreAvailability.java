@@ -1,7 +1,8 @@
 package io.metastore.spring;
 
-import io.metastore.embedded.client.ConnectionState;
+import io.metastore.embedded.MetaStore;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
@@ -14,14 +15,12 @@ import org.springframework.boot.availability.ReadinessState;
  * regained quorum would overwrite a state that the application has set itself.
  */
 final class StoreAvailability extends ApplicationAvailabilityBean {
-    private final Connection.Open store;
+    private final BooleanSupplier storeIsReady;
     private final CompletableFuture<Void> terminated;
 
-    StoreAvailability(Connection.Open store) {
-        this.store = store;
-        this.terminated = store.member() == null
-                ? new CompletableFuture<>()
-                : store.member().whenTerminated();
+    StoreAvailability(BooleanSupplier storeIsReady, @Nullable MetaStore member) {
+        this.storeIsReady = storeIsReady;
+        this.terminated = member == null ? new CompletableFuture<>() : member.whenTerminated();
     }
 
     @Override
@@ -29,9 +28,7 @@ final class StoreAvailability extends ApplicationAvailabilityBean {
         if (type == LivenessState.class && terminated.isDone()) {
             return new AvailabilityChangeEvent<>(this, type.cast(LivenessState.BROKEN));
         }
-        if (type == ReadinessState.class
-                && store.properties().affectsReadiness()
-                && store.client().connectionState() != ConnectionState.CONNECTED) {
+        if (type == ReadinessState.class && !storeIsReady.getAsBoolean()) {
             return new AvailabilityChangeEvent<>(this, type.cast(ReadinessState.REFUSING_TRAFFIC));
         }
         return super.getLastChangeEvent(type);

@@ -1,7 +1,11 @@
 package io.metastore.spring;
 
 import static io.metastore.spring.Apps.TEMPORARY;
+import static io.metastore.spring.Apps.availability;
 import static io.metastore.spring.Apps.await;
+import static io.metastore.spring.Apps.client;
+import static io.metastore.spring.Apps.health;
+import static io.metastore.spring.Apps.isReady;
 import static io.metastore.spring.Apps.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -25,13 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.DisposableBean;
-import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.util.ReflectionUtils;
 
 @Timeout(120)
 class AutoConfigurationTest {
@@ -171,24 +172,5 @@ class AutoConfigurationTest {
             await("it is not ready", () -> !isReady(a));
             assertThat(availability(a).getLivenessState()).isEqualTo(LivenessState.CORRECT);
         }
-    }
-
-    private static MetaStoreClient client(ApplicationContext app) {
-        return app.getBean(MetaStoreClient.class);
-    }
-
-    private static ApplicationAvailability availability(ApplicationContext app) {
-        return app.getBean(ApplicationAvailability.class);
-    }
-
-    private static boolean isReady(ApplicationContext app) {
-        return availability(app).getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC;
-    }
-
-    /** By reflection, because the indicator's type depends on the version of Spring Boot. */
-    private static String health(ApplicationContext app) {
-        Object indicator = app.getBean("metastoreHealthIndicator");
-        return String.valueOf(ReflectionUtils.invokeMethod(
-                ReflectionUtils.findMethod(indicator.getClass().getInterfaces()[0], "health"), indicator));
     }
 }

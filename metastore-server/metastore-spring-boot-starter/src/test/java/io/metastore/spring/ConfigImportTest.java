@@ -1,5 +1,6 @@
 package io.metastore.spring;
 
+import static io.metastore.spring.Apps.IMPORT;
 import static io.metastore.spring.Apps.TEMPORARY;
 import static io.metastore.spring.Apps.await;
 import static io.metastore.spring.Apps.start;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -25,7 +27,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.cloud.context.config.annotation.RefreshScope;
+import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
@@ -34,7 +42,6 @@ import org.springframework.core.env.Environment;
 @Timeout(120)
 @SuppressWarnings("try") // resources are held for their effect, or closed early
 class ConfigImportTest {
-    private static final String IMPORT = "spring.config.import=metastore:config/";
     private static TestCluster cluster;
 
     @TempDir
@@ -84,6 +91,45 @@ class ConfigImportTest {
             FailsToStart.client = client;
             client.put("config/pool.min", "1");
             throw new IllegalStateException("broken bean");
+        }
+    }
+
+    static class ReadsExpression {
+        @Bean
+        @ConditionalOnExpression("${pool.min} > 1")
+        StringBuilder conditional() {
+            return new StringBuilder();
+        }
+    }
+
+    record Size(int min) {}
+
+    static class NeedsNumber {
+        @Bean
+        Size size(@Value("${pool.min}") int min) {
+            return new Size(min);
+        }
+    }
+
+    @ConfigurationProperties("pool")
+    public static class Pool {
+        private volatile int max;
+
+        public int getMax() {
+            return max;
+        }
+
+        public void setMax(int max) {
+            this.max = max;
+        }
+    }
+
+    @EnableConfigurationProperties(Pool.class)
+    static class Refreshed {
+        @Bean
+        @RefreshScope
+        IntSupplier min(@Value("${pool.min:0}") int min) {
+            return () -> min;
         }
     }
 
@@ -137,10 +183,13 @@ class ConfigImportTest {
     void listenerThatThrowsStillGetsTheNextRevision() throws Exception {
         try (var app = start(IMPORT, TEMPORARY)) {
             BlockingQueue<ConfigChangedEvent> seen = new LinkedBlockingQueue<>();
-            app.addApplicationListener(ApplicationListener.forPayload(payload -> {
-                seen.add((ConfigChangedEvent) payload);
-                throw new IllegalStateException("broken listener");
-            }));
+            app.addApplicationListener(new ApplicationListener<ConfigChangedEvent>() {
+                @Override
+                public void onApplicationEvent(ConfigChangedEvent change) {
+                    seen.add(change);
+                    throw new IllegalStateException("broken listener");
+                }
+            });
             for (String value : List.of("s3cret-1", "s3cret-2")) {
                 app.getBean(MetaStoreClient.class).put("config/token", value);
                 ConfigChangedEvent change = seen.take();
@@ -192,6 +241,64 @@ class ConfigImportTest {
                 late.members().get(0).restart();
                 await("it has loaded", () -> "7".equals(app.getEnvironment().getProperty("pool.min")));
             }
+        }
+    }
+
+    @Test
+    void annotationCanNeedAnImportedKey() {
+        cluster.client().withNamespace("expression/").commit(pool(2));
+
+        try (var app = start(ReadsExpression.class, IMPORT, store(true), "metastore.namespace=expression/")) {
+            assertThat(app.containsBean("conditional")).isTrue();
+        }
+    }
+
+    @Test
+    void argumentOverridesABadValueThatStopsTheStart() {
+        cluster.client().put("bad/config/pool.min", "many");
+        String namespace = "metastore.namespace=bad/";
+
+        assertThatThrownBy(() -> start(NeedsNumber.class, IMPORT, store(true), namespace))
+                .hasRootCauseInstanceOf(NumberFormatException.class);
+        try (var app = start(NeedsNumber.class, IMPORT, store(true), namespace, "pool.min=3")) {
+            assertThat(app.getBean(Size.class).min()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void importedKeysAndRandomValuesDoNotChangeTheStartersSettings() {
+        cluster.client().put("own/config/metastore.lock-ttl", "1h");
+
+        try (var app = start(
+                IMPORT, store(true), "metastore.namespace=own/", "metastore.timeout=${random.int(30000,90000)}")) {
+            assertThat(app.getEnvironment().getProperty("metastore.lock-ttl")).isEqualTo("1h");
+            assertThat(app.getBean(MetaStoreProperties.class).lockTtl()).hasSeconds(10);
+        }
+    }
+
+    @Test
+    void springCloudRebindsItsBeansBeforeTheListenersRun() throws Exception {
+        try (var app = start(Refreshed.class, IMPORT, store(true), "metastore.namespace=cloud/")) {
+            IntSupplier min = app.getBean("min", IntSupplier.class);
+            BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+            app.addApplicationListener(new ApplicationListener<ConfigChangedEvent>() {
+                @Override
+                public void onApplicationEvent(ConfigChangedEvent change) {
+                    seen.add(min.getAsInt() + ".." + app.getBean(Pool.class).getMax());
+                }
+            });
+            MetaStoreClient client = app.getBean(MetaStoreClient.class);
+            assertThat(min.getAsInt()).isZero();
+
+            client.commit(pool(1));
+            assertThat(seen.take()).isEqualTo("1..11");
+            client.commit(Txn.of(Op.put("config/pool.min", "2"), Op.put("config/pool/max", "many")));
+            assertThat(seen.take()).isEqualTo("2..11");
+            client.commit(pool(3));
+            assertThat(seen.take()).isEqualTo("3..13");
+            app.getBean(ContextRefresher.class).refresh();
+            client.commit(pool(4));
+            assertThat(seen.take()).isEqualTo("4..14");
         }
     }
 

@@ -46,6 +46,9 @@ class SettingsTest {
             temporary=true timeout=0s | metastore.timeout must be positive
             temporary=true lock-ttl=10 | metastore.lock-ttl must be at least 1s
             temporary=true tls-server-name=a | needs metastore.endpoints
+            temporary=true ssl-bundle=a | a member reads the PEM files of metastore.tls
+            endpoints=localhost:1 ssl-bundle=a tls.trusted-ca=b | either metastore.ssl-bundle or metastore.tls
+            endpoints=localhost:1 tls.trusted-ca=classpath:no.pem | classpath:no.pem is missing or inside a jar
             temporary=true memory-budget=1MB | memory-budget
             temporary=true flags.no-such-flag=1 | no-such-flag
             temporary=true flags.initial-cluster=a=http://127.0.0.1:1 | set metastore.members instead
@@ -114,12 +117,88 @@ class SettingsTest {
                 "METASTORE_PORT", "tcp://10.0.0.1:2379");
         environment.getPropertySources().replace(name, new SystemEnvironmentPropertySource(name, variables));
 
-        MetaStoreProperties properties = Settings.read(environment);
+        MetaStoreProperties properties = new Settings().read(environment);
 
         assertThat(properties.dataDir()).isEqualTo("data");
         assertThat(properties.flags()).containsValue("9");
         assertThat(properties.toString()).doesNotContain("s3cret");
         MemberSettings.builder(properties); // rejects an unknown flag
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"METASTORE_FLAGS_MAX_TXN_OPS", "METASTORE_FLAGS_MAXTXNOPS"})
+    void flagsFollowSpringsPrecedenceInEverySpelling(String variable) {
+        StandardEnvironment environment = environment(Map.of(), Map.of("temporary", "true", "flags.max-txn-ops", "1"));
+        String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
+        environment
+                .getPropertySources()
+                .replace(name, new SystemEnvironmentPropertySource(name, Map.of(variable, "2")));
+        assertThat(new Settings().read(environment).flags()).isEqualTo(Map.of("max-txn-ops", "2"));
+
+        environment.getPropertySources().addFirst(source("arguments", Map.of("flags.max-txn-ops", "3")));
+        assertThat(new Settings().read(environment).flags()).isEqualTo(Map.of("max-txn-ops", "3"));
+
+        environment.getPropertySources().addFirst(source("arguments", Map.of("flags.max-txn-ops", "")));
+        assertThat(new Settings().read(environment).flags()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "engine, rocksdb",
+        "memory-budget, 1GB",
+        "timeout, 1s",
+        "temporary, true",
+        "affects-readiness, false",
+        "endpoints, localhost:1",
+        "peer-tls.key, a",
+        "namespace, a/"
+    })
+    void emptyValueUnsetsAProperty(String property, String value) {
+        MetaStoreProperties unset = new Settings().read(environment(Map.of(), Map.of("data-dir", "data")));
+
+        assertThat(new Settings().read(environment(Map.of(property, ""), Map.of("data-dir", "data", property, value))))
+                .usingRecursiveComparison()
+                .isEqualTo(unset);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"members", "members[0]"})
+    void temporaryMemberIgnoresTheClusterOfTheFilesThatItOverrides(String members) {
+        Map<String, String> file = Map.of(
+                "name",
+                "${INSTANCE}",
+                members,
+                "a=https://127.0.0.1:2380",
+                "data-dir",
+                "target/${metastore.name}.etcd",
+                "engine",
+                "rocksdb",
+                "peer-tls.trusted-ca",
+                "ca.pem");
+        MetaStoreProperties plain = new Settings().read(environment(Map.of("temporary", "true"), Map.of()));
+
+        assertThat(new Settings().read(environment(Map.of("data-dir", "", "temporary", "true"), file)))
+                .isEqualTo(plain);
+    }
+
+    @Test
+    void fileCanBeAPathOrALocation() {
+        assertThat(Settings.file("classpath:io/metastore/spring/Apps.class")).isRegularFile();
+        assertThat(Settings.file("file:" + directory)).isEqualTo(directory);
+        assertThat(Settings.file("io/metastore/spring/Apps.class")).doesNotExist();
+    }
+
+    private static StandardEnvironment environment(Map<String, String> arguments, Map<String, String> file) {
+        StandardEnvironment environment = new StandardEnvironment();
+        environment.getPropertySources().addFirst(source("arguments", arguments));
+        environment.getPropertySources().addLast(source("file", file));
+        return environment;
+    }
+
+    private static MapPropertySource source(String name, Map<String, String> properties) {
+        Map<String, Object> prefixed = new LinkedHashMap<>();
+        properties.forEach((property, value) -> prefixed.put("metastore." + property, value));
+        return new MapPropertySource(name, prefixed);
     }
 
     @Test

@@ -6,10 +6,16 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Parses server flags that the application gives as text. */
 public final class Flags {
     private Flags() {}
+
+    /** Returns the names of all flags, without the leading hyphens. */
+    public static List<String> names() {
+        return Stream.of(Flag.values()).map(Flag::flagName).toList();
+    }
 
     /** Whether the value of a boolean flag, which {@link #parse} has accepted, is true. */
     public static boolean isTrue(String value) {

@@ -1,0 +1,56 @@
+package io.metastore.embedded.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Searches for a history that breaks a promise of {@code transact}. Options: {@code -Dseed} and {@code -Dtransact.seeds}. */
+class TransactSimulationTest {
+    private static final int TRANSACTIONS = 40;
+
+    /** The histories spend their time in the client's pauses. */
+    private static final int THREADS = 128;
+
+    @Test
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void transactionsAreSerializableAndAppliedExactlyOnce(@TempDir Path directory) throws Exception {
+        long first = Long.getLong("seed", 7);
+        Map<String, Integer> outcomes = new ConcurrentHashMap<>();
+        ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+        List<Future<List<String>>> histories = LongStream.range(
+                        first, first + Integer.getInteger("transact.seeds", THREADS))
+                .mapToObj(seed -> threads.submit(() -> {
+                    try (var simulation =
+                            new TransactSimulation(seed, Files.createDirectory(directory.resolve("" + seed)))) {
+                        List<String> violations = simulation.run(TRANSACTIONS);
+                        simulation.outcomes().forEach((outcome, count) -> outcomes.merge(outcome, count, Integer::sum));
+                        return violations.stream()
+                                .map(violation -> "seed " + seed + ": " + violation)
+                                .toList();
+                    }
+                }))
+                .toList();
+        threads.shutdown();
+        List<String> violations = new ArrayList<>();
+        for (Future<List<String>> history : histories) {
+            violations.addAll(history.get());
+        }
+
+        System.out.println("first seed " + first + ", outcomes " + outcomes);
+        assertThat(violations).isEmpty();
+        assertThat(outcomes.get("returned")).isGreaterThan(3 * (outcomes.get("rejected") + outcomes.get("unknown")));
+    }
+}

@@ -219,8 +219,8 @@ public final class MetaStore implements AutoCloseable {
 
     /** The settings of a member. By default it forms a cluster of its own. Not thread-safe. */
     public static final class Builder {
-        private static final Set<Flag> SPACE_FLAGS =
-                Set.of(Flag.QUOTA_BACKEND_BYTES, Flag.AUTO_COMPACTION_MODE, Flag.AUTO_COMPACTION_RETENTION);
+        private static final Set<Flag> COMPACTION_FLAGS =
+                Set.of(Flag.AUTO_COMPACTION_MODE, Flag.AUTO_COMPACTION_RETENTION);
 
         private final Map<Flag, String> flags = new EnumMap<>(Flag.class);
         private @Nullable MetaStoreClient joinThrough;
@@ -332,7 +332,7 @@ public final class MetaStore implements AutoCloseable {
 
         /**
          * Sets the memory that the member may use: at least 32 MiB, and 256 MiB by default. The in-memory engine gets a quarter of
-         * it for data and history. Near that limit the member compacts, unless a quota or a retention is set.
+         * it for data and history. Near that limit the member compacts, unless a compaction mode or a retention is set.
          */
         public Builder memoryBudget(long bytes) {
             flags.put(Flag.MEMORY_BUDGET, Long.toString(bytes));
@@ -409,7 +409,7 @@ public final class MetaStore implements AutoCloseable {
          */
         public MetaStore startAsync() {
             Map<Flag, String> all = new EnumMap<>(flags);
-            if (Collections.disjoint(all.keySet(), SPACE_FLAGS)) {
+            if (Collections.disjoint(all.keySet(), COMPACTION_FLAGS)) {
                 all.put(Flag.AUTO_COMPACTION_MODE, "quota");
             }
             if (backup != null && joinThrough != null) {

@@ -29,11 +29,17 @@ public final class CallException extends RuntimeException {
 
     private final Status status;
     private final Stage stage;
+    private final boolean everSent;
 
     public CallException(Status status, Stage stage) {
+        this(status, stage, false);
+    }
+
+    CallException(Status status, Stage stage, boolean everSent) {
         super(describe(status), status.getCause(), false, false);
         this.status = status;
         this.stage = stage;
+        this.everSent = everSent;
     }
 
     public static CallException unavailable(String message, Stage stage) {
@@ -65,6 +71,11 @@ public final class CallException extends RuntimeException {
 
     public Stage stage() {
         return stage;
+    }
+
+    /** Whether any attempt of a unary call was sent. A proxy that retries can deliver that one, whatever it has responded. */
+    public boolean wasEverSent() {
+        return everSent;
     }
 
     /** Returns etcd's error with this text, if there is one. */

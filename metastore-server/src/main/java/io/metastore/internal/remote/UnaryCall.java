@@ -48,6 +48,7 @@ final class UnaryCall<Q, R> {
     private boolean expired;
 
     private volatile @Nullable CallException lastFailure;
+    private volatile boolean everSent;
 
     UnaryCall(Invoker invoker, MethodDescriptor<Q, R> method, Q request) {
         this.invoker = invoker;
@@ -194,7 +195,7 @@ final class UnaryCall<Q, R> {
         boolean later = (isStale || (waitsForRecovery && (isShed || failure.isTransient())))
                 && (failure.stage() == Stage.SENT || failure.stage() == Stage.NOT_SENT);
         if (!isSafe || !(now || later)) {
-            response.completeExceptionally(failure);
+            fail(failure);
             return;
         }
         synchronized (this) {
@@ -217,9 +218,11 @@ final class UnaryCall<Q, R> {
             expired = true;
             attempt = inFlight;
         }
+        if (attempt != null) {
+            everSent = true;
+        }
         Status timeout = Status.DEADLINE_EXCEEDED.withDescription(invoker.timeoutMessage() + timeoutDetail());
-        if (response.completeExceptionally(new CallException(timeout, attempt == null ? Stage.NOT_SENT : Stage.SENT))
-                && attempt != null) {
+        if (fail(new CallException(timeout, attempt == null ? Stage.NOT_SENT : Stage.SENT)) && attempt != null) {
             attempt.route.onTimeout(attempt.sentNanos);
             attempt.started.thenAccept(call -> call.cancel(invoker.timeoutMessage(), null));
         }
@@ -245,7 +248,11 @@ final class UnaryCall<Q, R> {
 
     /** Call only between attempts. */
     void abort() {
-        response.completeExceptionally(CallException.closed());
+        fail(CallException.closed());
+    }
+
+    private boolean fail(CallException failure) {
+        return response.completeExceptionally(new CallException(failure.status(), failure.stage(), everSent));
     }
 
     private final class Attempt extends ClientCall.Listener<R> implements Route.PendingCall {
@@ -305,6 +312,9 @@ final class UnaryCall<Q, R> {
                 return;
             }
             boolean sent = witness.hadStream || !invoker.router().isRemote();
+            if (sent) {
+                everSent = true;
+            }
             CallException failure = new CallException(status, sent ? Stage.SENT : Stage.NOT_SENT);
             if (failure.isServerTimeout()) {
                 route.onTimeout(sentNanos);

@@ -65,6 +65,11 @@ public final class MemberStore {
         return published.levels;
     }
 
+    /** The cluster's level including the open batch. Only for the apply thread. */
+    public int levelNow() {
+        return new Levels(members.values(), levels).level();
+    }
+
     /** Whether the member was added to the running cluster, and has not published its attributes yet. */
     public boolean isJoining(long id) {
         return find(id).filter(member -> !member.hasStarted()).isPresent();

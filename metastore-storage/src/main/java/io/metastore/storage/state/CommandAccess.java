@@ -1,6 +1,8 @@
 package io.metastore.storage.state;
 
+import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
+import io.metastore.api.Reserved;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.PutRequest;
@@ -13,6 +15,7 @@ import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,7 @@ public final class CommandAccess {
     private final Caller caller;
     private final LongFunction<? extends Iterable<Key>> keysOfLease;
     private final LeaseEnds firstAndLastKeyOfLease;
+    private final BooleanSupplier grantsMarkers;
 
     /**
      * @param keysOfLease the keys attached to a lease; queried only if the caller lacks access to
@@ -55,6 +59,16 @@ public final class CommandAccess {
             Caller caller,
             LongFunction<? extends Iterable<Key>> keysOfLease,
             LeaseEnds firstAndLastKeyOfLease) {
+        this(auth, caller, keysOfLease, firstAndLastKeyOfLease, () -> true);
+    }
+
+    CommandAccess(
+            AuthState auth,
+            Caller caller,
+            LongFunction<? extends Iterable<Key>> keysOfLease,
+            LeaseEnds firstAndLastKeyOfLease,
+            BooleanSupplier grantsMarkers) {
+        this.grantsMarkers = grantsMarkers;
         this.auth = auth;
         this.caller = caller;
         this.keysOfLease = keysOfLease;
@@ -98,7 +112,26 @@ public final class CommandAccess {
     }
 
     public @Nullable EtcdError refusal(RangeRequest range) {
-        return refusalToRead(KeyRange.fromRequest(range.getKey(), range.getRangeEnd()));
+        return refusalToRead(range.getKey(), range.getRangeEnd());
+    }
+
+    private @Nullable EtcdError refusalToRead(ByteString key, ByteString end) {
+        return unlessMarker(auth.refusalToRead(caller, KeyRange.fromRequest(key, end)), key, end);
+    }
+
+    private @Nullable EtcdError refusalToWrite(ByteString key, ByteString end) {
+        return unlessMarker(auth.refusalToWrite(caller, KeyRange.fromRequest(key, end)), key, end);
+    }
+
+    /** Every writer may use a marker that it names exactly. The key is its client's secret, so no call may list it without a permission. */
+    private @Nullable EtcdError unlessMarker(@Nullable EtcdError refusal, ByteString key, ByteString end) {
+        return refusal == EtcdError.PERMISSION_DENIED
+                        && end.isEmpty()
+                        && Reserved.isMarker(key)
+                        && auth.mayWriteAny(caller.user())
+                        && grantsMarkers.getAsBoolean()
+                ? null
+                : refusal;
     }
 
     public @Nullable EtcdError refusalToRead(KeyRange range) {
@@ -106,20 +139,18 @@ public final class CommandAccess {
     }
 
     private @Nullable EtcdError refusal(PutRequest put) {
-        KeyRange key = KeyRange.ofKey(Key.of(put.getKey()));
-        EtcdError refusal = auth.refusalToWrite(caller, key);
+        EtcdError refusal = refusalToWrite(put.getKey(), ByteString.EMPTY);
         if (refusal == null && put.getLease() != Lease.NONE) {
             // Attaching a key to a lease requires write permission on the lease's other keys, which
             // expire with it.
             refusal = refusalToChangeLease(put.getLease());
         }
-        return refusal == null && put.getPrevKv() ? auth.refusalToRead(caller, key) : refusal;
+        return refusal == null && put.getPrevKv() ? refusalToRead(put.getKey(), ByteString.EMPTY) : refusal;
     }
 
     private @Nullable EtcdError refusal(DeleteRangeRequest delete) {
-        KeyRange range = KeyRange.fromRequest(delete.getKey(), delete.getRangeEnd());
-        EtcdError refusal = auth.refusalToWrite(caller, range);
-        return refusal == null && delete.getPrevKv() ? auth.refusalToRead(caller, range) : refusal;
+        EtcdError refusal = refusalToWrite(delete.getKey(), delete.getRangeEnd());
+        return refusal == null && delete.getPrevKv() ? refusalToRead(delete.getKey(), delete.getRangeEnd()) : refusal;
     }
 
     /**
@@ -127,8 +158,7 @@ public final class CommandAccess {
      */
     public @Nullable EtcdError refusal(TxnRequest txn) {
         for (Compare compare : txn.getCompareList()) {
-            EtcdError refusal =
-                    auth.refusalToRead(caller, KeyRange.fromRequest(compare.getKey(), compare.getRangeEnd()));
+            EtcdError refusal = refusalToRead(compare.getKey(), compare.getRangeEnd());
             if (refusal != null) {
                 return refusal;
             }
@@ -171,7 +201,7 @@ public final class CommandAccess {
 
     private @Nullable EtcdError refusalToWriteEach(Iterable<Key> keys) {
         for (Key key : keys) {
-            EtcdError refusal = auth.refusalToWrite(caller, KeyRange.ofKey(key));
+            EtcdError refusal = refusalToWrite(ByteString.copyFrom(key.bytes()), ByteString.EMPTY);
             if (refusal != null) {
                 return refusal;
             }

@@ -9,6 +9,7 @@ import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.Restore;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.AlarmStore;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineBatch;
@@ -444,7 +445,9 @@ public final class StateMachine implements AutoCloseable {
         if (command.needsIntactData() && alarms.isActiveNow(AlarmType.CORRUPT)) {
             return Optional.of(EtcdError.CORRUPT);
         }
-        if (command.spaceCost() > 0 && alarms.isActiveNow(AlarmType.NOSPACE)) {
+        if (command.spaceCost() > 0
+                && alarms.isActiveNow(AlarmType.NOSPACE)
+                && !(Reserve.covers(command) && hasReservedKeys())) {
             return Optional.of(EtcdError.NO_SPACE);
         }
         return Optional.empty();
@@ -461,7 +464,12 @@ public final class StateMachine implements AutoCloseable {
     }
 
     private CommandAccess access(Caller caller) {
-        return new CommandAccess(auth.stateNow(), caller, leases::scanKeysNow, leases::endsNow);
+        return new CommandAccess(auth.stateNow(), caller, leases::scanKeysNow, leases::endsNow, this::hasReservedKeys);
+    }
+
+    /** Below this level a member may lack the exceptions for them, and all must apply a command alike. */
+    private boolean hasReservedKeys() {
+        return members.levelNow() >= FeatureLevel.RESERVED_KEYS;
     }
 
     private void requireNoOpenBatch() {

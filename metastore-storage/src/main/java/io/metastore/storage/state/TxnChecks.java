@@ -2,6 +2,7 @@ package io.metastore.storage.state;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
+import io.metastore.api.Reserved;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.PutRequest;
@@ -44,6 +45,9 @@ public final class TxnChecks {
         requireKey(put.getKey());
         require(!put.getIgnoreValue() || put.getValue().isEmpty(), EtcdError.VALUE_PROVIDED);
         require(!put.getIgnoreLease() || put.getLease() == 0, EtcdError.LEASE_PROVIDED);
+        require(
+                !Reserved.isMarker(put.getKey()) || put.getValue().size() <= Reserved.MAX_VALUE_BYTES,
+                EtcdError.REQUEST_TOO_LARGE);
     }
 
     public static void check(DeleteRangeRequest delete) {

@@ -112,7 +112,7 @@ public interface MetaStoreClient {
     /**
      * Runs a function as a serializable transaction, and applies its writes exactly once, also if a response is lost or the
      * leader changes. The function runs on the calling thread, and again after a conflict, so it must have no other effects.
-     * If it throws, nothing is written.
+     * If it throws, nothing is written. A write that bypasses its {@link Transaction} throws {@link IllegalStateException}.
      *
      * <pre>{@code
      * long id = client.transact(tx -> {
@@ -124,8 +124,9 @@ public interface MetaStoreClient {
      *
      * @return the result of the run that was committed
      * @throws RejectedException if nothing was written, for example because conflicts or an outage outlasted the timeout
-     * @throws OutcomeUnknownException only if the response to the commit is lost and the cluster then stays unreachable for 30
-     *     seconds or a longer timeout, or the caller stops that wait by an interrupt or by closing the client
+     * @throws OutcomeUnknownException only if a commit that was sent has failed, and the client cannot find out whether it was applied: the
+     *     cluster stays unreachable for 30 seconds or a longer timeout, or refuses the request; the commit's marker and its history are
+     *     gone; or the caller stops that wait by an interrupt or by closing the client
      */
     <T extends @Nullable Object> T transact(Function<Transaction, T> function);
 

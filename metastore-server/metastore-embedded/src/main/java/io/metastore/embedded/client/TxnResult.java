@@ -1,5 +1,6 @@
 package io.metastore.embedded.client;
 
+import io.metastore.embedded.internal.keys.StoredKeyValue;
 import io.metastore.embedded.internal.keys.TxnReads;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -37,11 +38,19 @@ public record TxnResult(boolean succeeded, long revision, Map<String, Optional<K
      * Returns the keys that {@link Op#getPrefix} found, in byte order.
      *
      * @throws IllegalArgumentException if the branch that ran did not read the prefix
+     * @throws IllegalStateException if a key is not UTF-8
      */
     public List<KeyValue> getPrefix(String prefix) {
         if (!(reads instanceof TxnReads known ? known.covers(prefix) : reads.containsKey(prefix))) {
             throw new IllegalArgumentException("the branch that ran did not read the prefix " + prefix);
         }
+        reads.values().stream()
+                .flatMap(Optional::stream)
+                .filter(entry -> entry.key().startsWith(prefix))
+                .flatMap(entry -> StoredKeyValue.nameIfNotText(entry).stream())
+                .forEach(name -> {
+                    throw new IllegalStateException("the prefix has a key that is not UTF-8: " + name);
+                });
         return reads.values().stream()
                 .flatMap(Optional::stream)
                 .filter(entry -> entry.key().startsWith(prefix))

@@ -19,6 +19,7 @@ import io.metastore.embedded.internal.calls.Rpc;
 import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.keys.ScanPage;
 import io.metastore.embedded.internal.locks.Acquisition;
+import io.metastore.embedded.internal.transactions.FunctionScope;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -54,26 +55,31 @@ final class AsyncClient implements AsyncMetaStoreClient {
 
     @Override
     public CompletableFuture<Long> put(String key, byte[] value) {
+        FunctionScope.requireOutside("put", "tx.put");
         return deliver(kv.put(key, value, KvCalls.NO_LEASE));
     }
 
     @Override
     public CompletableFuture<Long> put(String key, byte[] value, Lease lease) {
+        FunctionScope.requireOutside("put", "tx.put");
         return deliver(kv.put(key, value, lease.id()));
     }
 
     @Override
     public CompletableFuture<Boolean> compareAndSwap(String key, byte[] expected, byte[] value) {
+        FunctionScope.requireOutside("compareAndSwap", "tx.get and tx.put");
         return deliver(kv.replaceIf(Condition.valueIs(key, expected), value));
     }
 
     @Override
     public CompletableFuture<Boolean> delete(String key) {
+        FunctionScope.requireOutside("delete", "tx.delete");
         return deliver(kv.delete(kv.namespace().single(key)).thenApply(deleted -> deleted > 0));
     }
 
     @Override
     public CompletableFuture<Long> deletePrefix(String prefix) {
+        FunctionScope.requireOutside("deletePrefix", "tx.apply(Op.deletePrefix(prefix))");
         return deliver(kv.delete(kv.namespace().prefix(prefix)));
     }
 
@@ -94,6 +100,7 @@ final class AsyncClient implements AsyncMetaStoreClient {
 
     @Override
     public CompletableFuture<TxnResult> commit(Txn txn) {
+        FunctionScope.requireOutside(txn);
         return deliver(kv.commit(txn));
     }
 

@@ -29,7 +29,7 @@ import io.metastore.embedded.internal.calls.Rpc;
 import io.metastore.embedded.internal.calls.SuppliedLogin;
 import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.keys.ScanPage;
-import io.metastore.embedded.internal.transactions.Transactor;
+import io.metastore.embedded.internal.transactions.FunctionScope;
 import io.metastore.internal.remote.Login;
 import java.time.Duration;
 import java.util.List;
@@ -106,26 +106,31 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public long put(String key, byte[] value) {
+        FunctionScope.requireOutside("put", "tx.put");
         return await(kv.put(key, value, KvCalls.NO_LEASE));
     }
 
     @Override
     public long put(String key, byte[] value, Lease lease) {
+        FunctionScope.requireOutside("put", "tx.put");
         return await(kv.put(key, value, lease.id()));
     }
 
     @Override
     public boolean compareAndSwap(String key, byte[] expected, byte[] value) {
+        FunctionScope.requireOutside("compareAndSwap", "tx.get and tx.put");
         return await(kv.replaceIf(Condition.valueIs(key, expected), value));
     }
 
     @Override
     public boolean delete(String key) {
+        FunctionScope.requireOutside("delete", "tx.delete");
         return await(kv.delete(kv.namespace().single(key))) > 0;
     }
 
     @Override
     public long deletePrefix(String prefix) {
+        FunctionScope.requireOutside("deletePrefix", "tx.apply(Op.deletePrefix(prefix))");
         return await(kv.delete(kv.namespace().prefix(prefix)));
     }
 
@@ -146,12 +151,13 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public TxnResult commit(Txn txn) {
+        FunctionScope.requireOutside(txn);
         return await(kv.commit(txn));
     }
 
     @Override
     public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {
-        return new Transactor(kv.via(rpc.inTrace()), session.markers()).run(function);
+        return session.transactions().run(kv.via(rpc.inTrace()), function);
     }
 
     @Override

@@ -7,22 +7,22 @@ import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.keys.Namespace;
 import io.metastore.embedded.internal.leases.Leases;
 import io.metastore.embedded.internal.locks.Locks;
-import io.metastore.embedded.internal.transactions.CommitMarkers;
+import io.metastore.embedded.internal.transactions.Transactions;
 import io.metastore.embedded.internal.watches.WatchGroups;
 import io.metastore.embedded.internal.watches.Watches;
 import io.metastore.internal.remote.Invoker;
 
 /** What a client works with. A stream carries one token, so each login has its own. Views with another timeout or namespace share them. */
-record Session(KvCalls kv, WatchGroups watchGroups, Leases leases, CommitMarkers markers) {
+record Session(KvCalls kv, WatchGroups watchGroups, Leases leases, Transactions transactions) {
     static Session open(Rpc rpc, Namespace namespace) {
         Invoker streams = rpc.invoker().withTimeout(Comparators.max(rpc.timeout(), ClientRuntime.DEFAULT_TIMEOUT));
         WatchGroups watches = new WatchGroups(rpc.runtime(), streams);
         Leases leases = new Leases(rpc.runtime(), streams);
-        return new Session(new KvCalls(rpc, namespace), watches, leases, new CommitMarkers(watches, leases));
+        return new Session(new KvCalls(rpc, namespace), watches, leases, new Transactions(leases));
     }
 
     Session with(KvCalls view) {
-        return new Session(view, watchGroups, leases, markers);
+        return new Session(view, watchGroups, leases, transactions);
     }
 
     Watches watches() {

@@ -5,6 +5,7 @@ import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.calls.Futures;
+import io.metastore.embedded.internal.transactions.FunctionScope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +13,7 @@ import java.util.concurrent.Executor;
 
 /**
  * A number in one key, in decimal. Each addition is applied exactly once, as in {@link MetaStoreClient#transact}, so increments
- * never return the same value twice. Thread-safe. Share one instance: concurrent additions then share a transaction.
+ * never return the same value twice, unless a restore takes the counter back. Thread-safe. Share one instance: concurrent additions then share a transaction.
  */
 public final class Counter {
     private final MetaStoreClient client;
@@ -52,6 +53,7 @@ public final class Counter {
      * @throws RejectedException if the counter would overflow, or as {@link MetaStoreClient#transact} does
      */
     public long add(long delta) {
+        FunctionScope.requireOutside("Counter.add", "counter.add(tx, delta) or counter.increment(tx)");
         Addition addition = new Addition(delta, new CompletableFuture<>());
         boolean starts;
         synchronized (this) {
@@ -63,6 +65,27 @@ public final class Counter {
             threads.execute(this::commitAll);
         }
         return Futures.await(addition.result());
+    }
+
+    /** Like {@link #add(Transaction, long)}, for 1. */
+    public long increment(Transaction tx) {
+        return add(tx, 1);
+    }
+
+    /**
+     * Adds a number together with a transaction's other writes, and returns the new value. A transaction that fails leaves no gap. It
+     * must have this counter's namespace.
+     *
+     * @throws RejectedException if the counter would overflow
+     */
+    public long add(Transaction tx, long delta) {
+        try {
+            long sum = Math.addExact(tx.getLong(key), delta);
+            tx.put(key, sum);
+            return sum;
+        } catch (ArithmeticException overflow) {
+            throw new RejectedException(Reason.INVALID_REQUEST, "the counter " + key + " would overflow");
+        }
     }
 
     private void commitAll() {
@@ -89,19 +112,15 @@ public final class Counter {
     /** Returns the responses to the callers, for after the commit. */
     private List<Runnable> addAll(Transaction tx, List<Addition> batch) {
         List<Runnable> responses = new ArrayList<>();
-        long value = tx.getLong(key);
+        var unused = tx.getLong(key); // a failed read fails all additions
         for (Addition addition : batch) {
             try {
-                long sum = Math.addExact(value, addition.delta());
+                long sum = add(tx, addition.delta());
                 responses.add(() -> addition.result().complete(sum));
-                value = sum;
-            } catch (ArithmeticException overflow) {
-                responses.add(() -> addition.result()
-                        .completeExceptionally(new RejectedException(
-                                Reason.INVALID_REQUEST, "the counter " + key + " would overflow")));
+            } catch (RejectedException overflow) {
+                responses.add(() -> addition.result().completeExceptionally(overflow));
             }
         }
-        tx.put(key, value);
         return responses;
     }
 }

@@ -70,7 +70,8 @@ final class TransactSimulation implements AutoCloseable {
     private final Set<String> rejected = new HashSet<>();
     private final List<String> violations = new ArrayList<>();
     private final Map<String, Integer> outcomes = new TreeMap<>();
-    private Backup backup;
+    private final Map<MetaStoreClient, Integer> excusesAtLastCommit = new HashMap<>();
+private Backup backup;
     private int restores;
     private int compactions;
     private int transactions;
@@ -169,6 +170,7 @@ final class TransactSimulation implements AutoCloseable {
         int firstState = states.size() - 1;
         int restoresBefore = restores;
         int excuses = excuses();
+int excusesOfMarker = excusesAtLastCommit.getOrDefault(client, 0);
         List<Run> attempts = new ArrayList<>();
         try {
             Run run = client.transact(tx -> {
@@ -178,8 +180,8 @@ final class TransactSimulation implements AutoCloseable {
             });
             outcomes.merge("returned", 1, Integer::sum);
             if (writes) {
-                check(
-                        appliedRunOf(name).map(run.name()::equals).orElse(restores > restoresBefore),
+                excusesAtLastCommit.put(client, excuses);
+check(appliedRunOf(name).map(run.name()::equals).orElse(restores > restoresBefore),
                         "returned without being applied",
                         run.name());
             } else {
@@ -204,7 +206,7 @@ final class TransactSimulation implements AutoCloseable {
             }
         } catch (OutcomeUnknownException failure) {
             outcomes.merge("unknown", 1, Integer::sum);
-            check(writes && excuses() > excuses, "has an unknown outcome without a cause, with " + failure, name);
+            check(writes && excuses() > excusesOfMarker, "has an unknown outcome without a cause, with " + failure, name);
         } finally {
             idleClients.add(client);
         }

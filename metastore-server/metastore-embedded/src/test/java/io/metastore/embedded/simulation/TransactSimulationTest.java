@@ -22,7 +22,7 @@ class TransactSimulationTest {
     private static final int TRANSACTIONS = 40;
 
     /** The histories spend their time in the client's pauses. */
-    private static final int THREADS = 128;
+    private static final int THREADS = 64;
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)

@@ -1,6 +1,5 @@
 package io.metastore.embedded.internal.calls;
 
-import com.google.common.util.concurrent.Striped;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
@@ -19,7 +18,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor.AbortPolicy;
 import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
 
 /** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
 public final class ClientRuntime implements AutoCloseable {
@@ -47,7 +45,6 @@ public final class ClientRuntime implements AutoCloseable {
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
     private final Set<CompletableFuture<Void>> revocations = ConcurrentHashMap.newKeySet();
-    private final Striped<Lock> contendedKeys = Striped.lazyWeakLock(4096);
     private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
     private final QueuedEvents queuedEvents = new QueuedEvents();
     private final ScanOrigins scanOrigins = new ScanOrigins();
@@ -146,11 +143,6 @@ public final class ClientRuntime implements AutoCloseable {
     public void awaitAtClose(CompletableFuture<Void> revocation) {
         revocations.add(revocation);
         var unused = revocation.thenRun(() -> revocations.remove(revocation));
-    }
-
-    /** The locks at which transactions queue after a conflict, by key. */
-    public Striped<Lock> contendedKeys() {
-        return contendedKeys;
     }
 
     /** Rejects new requests, takes lock waiters out of their queues, and waits for the revocations in flight. */

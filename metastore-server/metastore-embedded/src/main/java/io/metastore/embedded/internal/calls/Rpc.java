@@ -8,10 +8,17 @@ import io.metastore.internal.remote.Invoker;
 import io.metastore.internal.remote.Router;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** Sends requests and converts their failures. Its futures complete on internal threads, which must never run application code. */
 public record Rpc(ClientRuntime runtime, Invoker invoker) {
     public <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
+        return call(method, request, failure -> {});
+    }
+
+    /** @param onFailure receives the failure before it is converted */
+    public <Q, R> CompletableFuture<R> call(
+            MethodDescriptor<Q, R> method, Q request, Consumer<CallException> onFailure) {
         CompletableFuture<R> result = new CompletableFuture<>();
         if (request instanceof LeaseRevokeRequest ? runtime.isStopped() : runtime.isClosed()) {
             result.completeExceptionally(ClientRuntime.closedError());
@@ -21,7 +28,9 @@ public record Rpc(ClientRuntime runtime, Invoker invoker) {
             if (failure == null) {
                 result.complete(response);
             } else {
-                result.completeExceptionally(Errors.of(CallException.from(failure), request));
+                CallException cause = CallException.from(failure);
+                onFailure.accept(cause);
+                result.completeExceptionally(Errors.of(cause, request));
             }
         });
         CallerThread.clean();

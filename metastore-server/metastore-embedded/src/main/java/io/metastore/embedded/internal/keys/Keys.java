@@ -1,8 +1,11 @@
 package io.metastore.embedded.internal.keys;
 
 import com.google.protobuf.ByteString;
+import io.metastore.api.Reserved;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.RangeRequest;
+import java.util.Comparator;
+import java.util.List;
 
 /** A key range in etcd's encoding. An empty {@code end} selects the single key {@code start}. */
 public record Keys(ByteString start, ByteString end) {
@@ -10,18 +13,10 @@ public record Keys(ByteString start, ByteString end) {
     public static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     /**
-     * Ends the range of every prefix. The client keeps its commit markers behind it, so that no read, watch, condition or
-     * deletion of that prefix meets them. Text has no byte 0xff, and a binary UUID at most 16.
+     * Ends the range of every prefix. During a rolling deployment, a client of 29b517be with a restricted user keeps its markers after
+     * it. Text has no byte 0xff, and a binary UUID at most 16.
      */
-    public static final ByteString RESERVED = ByteString.fromHex("ff".repeat(17));
-
-    public static final ByteString MARKER_END =
-            ByteString.fromHex("ff").concat(ByteString.copyFromUtf8("metastore-transact"));
-
-    /** Reads and watches skip markers, which they meet if their prefix is shorter than that of the marker's user. */
-    public static boolean isMarker(ByteString key) {
-        return key.endsWith(MARKER_END);
-    }
+    static final ByteString PREFIX_END = ByteString.fromHex("ff".repeat(17));
 
     public static ByteString encode(String key) {
         if (key.isEmpty()) {
@@ -32,6 +27,19 @@ public record Keys(ByteString start, ByteString end) {
             throw new IllegalArgumentException("the key has an unpaired surrogate, which UTF-8 cannot encode: " + key);
         }
         return bytes;
+    }
+
+    /** Whether the range contains the reserved keys, as one without an end does outside a namespace. */
+    public boolean spansReserved() {
+        Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
+        return order.compare(start, Reserved.PREFIX) < 0 && order.compare(end, Reserved.PREFIX_END) > 0;
+    }
+
+    /** Returns the range, or its parts before and after the reserved keys. Only binary keys are in the second part. */
+    List<Keys> withoutReserved() {
+        return spansReserved()
+                ? List.of(new Keys(start, Reserved.PREFIX), new Keys(Reserved.PREFIX_END, end))
+                : List.of(this);
     }
 
     Keys after(ByteString key) {

@@ -1,12 +1,14 @@
 package io.metastore.embedded.internal.keys;
 
 import com.google.protobuf.ByteString;
+import io.metastore.api.Reserved;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeResponse;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
@@ -46,8 +48,17 @@ public record KvCalls(Rpc rpc, Namespace namespace) {
                 .setSerializable(query.isSerializable())
                 .setCountOnly(true)
                 .build();
-        return rpc.call(KVGrpc.getRangeMethod(), request)
-                .thenApply(response -> Math.min(response.getCount(), query.limit()));
+        return read(request).thenApply(response -> Math.min(response.getCount(), query.limit()));
+    }
+
+    CompletableFuture<RangeResponse> read(RangeRequest request) {
+        List<RequestOp> parts = Ranges.split(request);
+        return parts.size() == 1
+                ? rpc.call(KVGrpc.getRangeMethod(), request)
+                : rpc.call(
+                                KVGrpc.getTxnMethod(),
+                                TxnRequest.newBuilder().addAllSuccess(parts).build())
+                        .thenApply(response -> Ranges.merge(request, response));
     }
 
     public CompletableFuture<Long> put(String key, byte[] value, long leaseId) {
@@ -64,7 +75,7 @@ public record KvCalls(Rpc rpc, Namespace namespace) {
     /** Replaces the value of the condition's key if the condition is true. The key keeps its lease. */
     public CompletableFuture<Boolean> replaceIf(Condition condition, byte[] value) {
         TxnRequest request = TxnRequest.newBuilder()
-                .addCompare(compare(condition))
+                .addAllCompare(compares(condition))
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestPut(putRequest(condition.key(), value).setIgnoreLease(true)))
                 .build();
@@ -82,11 +93,15 @@ public record KvCalls(Rpc rpc, Namespace namespace) {
     }
 
     public CompletableFuture<TxnResult> commit(Txn txn) {
+        return rpc.call(KVGrpc.getTxnMethod(), request(txn).build()).thenApply(response -> result(txn, response));
+    }
+
+    public TxnRequest.Builder request(Txn txn) {
         TxnRequest.Builder request = TxnRequest.newBuilder();
-        txn.conditions().forEach(condition -> request.addCompare(compare(condition)));
+        txn.conditions().forEach(condition -> request.addAllCompare(compares(condition)));
         txn.onSuccess().forEach(op -> request.addSuccess(operation(op)));
         txn.onFailure().forEach(op -> request.addFailure(operation(op)));
-        return rpc.call(KVGrpc.getTxnMethod(), request.build()).thenApply(response -> result(txn, response));
+        return request;
     }
 
     private TxnResult result(Txn txn, TxnResponse response) {
@@ -101,8 +116,9 @@ public record KvCalls(Rpc rpc, Namespace namespace) {
                     reads.replaceAll((key, earlier) -> key.startsWith(op.key()) ? Optional.empty() : earlier);
                 }
                 reads.put(op.key(), Optional.empty());
-                namespace
-                        .all(response.getResponses(i).getResponseRange())
+                response.getResponses(i).getResponseRange().getKvsList().stream()
+                        .filter(stored -> !Reserved.isMarker(stored.getKey()))
+                        .map(namespace::decode)
                         .forEach(entry -> reads.put(entry.key(), Optional.of(entry)));
             }
         }
@@ -110,8 +126,15 @@ public record KvCalls(Rpc rpc, Namespace namespace) {
                 response.getSucceeded(), response.getHeader().getRevision(), new TxnReads(reads, prefixes));
     }
 
-    public Compare.Builder compare(Condition condition) {
-        Keys keys = namespace.select(condition.keys());
+    /** An empty range compares as an absent key. So the usually empty part after the reserved keys is tested only if that passes. */
+    private List<Compare> compares(Condition condition) {
+        List<Compare> parts = namespace.select(condition.keys()).withoutReserved().stream()
+                .map(keys -> compare(condition, keys).build())
+                .toList();
+        return parts.size() == 1 || Ranges.holdsIfAbsent(parts.get(1)) ? parts : parts.subList(0, 1);
+    }
+
+    private static Compare.Builder compare(Condition condition, Keys keys) {
         Compare.Builder compare = Compare.newBuilder()
                 .setKey(keys.start())
                 .setRangeEnd(keys.end())

@@ -53,7 +53,7 @@ public record Namespace(ByteString root) {
     }
 
     private static ByteString endOf(ByteString prefix) {
-        return prefix.concat(Keys.RESERVED);
+        return prefix.concat(Keys.PREFIX_END);
     }
 
     KeyValue decode(io.metastore.api.rpc.KeyValue stored) {
@@ -66,10 +66,7 @@ public record Namespace(ByteString root) {
     }
 
     public List<KeyValue> all(RangeResponse response) {
-        return response.getKvsList().stream()
-                .filter(entry -> !Keys.isMarker(entry.getKey()))
-                .map(this::decode)
-                .toList();
+        return response.getKvsList().stream().map(this::decode).toList();
     }
 
     public Optional<KeyValue> first(RangeResponse response) {

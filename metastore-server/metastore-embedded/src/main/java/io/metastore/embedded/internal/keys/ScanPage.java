@@ -1,6 +1,5 @@
 package io.metastore.embedded.internal.keys;
 
-import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.embedded.client.KeyValue;
@@ -62,20 +61,11 @@ public final class ScanPage implements Page, Scan {
                                     ? RangeRequest.SortOrder.ASCEND
                                     : RangeRequest.SortOrder.DESCEND);
         }
-        return kv.rpc()
-                .call(KVGrpc.getRangeMethod(), request.build())
+        return kv.read(request.build())
                 .thenApply(response -> new ScanPage(kv, query, limit, response))
-                .thenCompose(page -> isPaged ? CompletableFuture.completedFuture(page) : page.filled(keys))
                 .exceptionallyCompose(failure -> isPaged && limit > 1 && Errors.isTooLarge(failure)
                         ? fetch(kv, query, keys, Math.max(1, limit / SHRINK_FACTOR))
                         : CompletableFuture.failedFuture(failure));
-    }
-
-    /** A sorted query has no next page, so it is repeated if markers have taken the places of keys. */
-    private CompletableFuture<ScanPage> filled(Keys keys) {
-        return response.getMore() && entries().size() < query.limit()
-                ? fetch(kv.via(kv.rpc().inTrace()), query, keys, 2 * limit)
-                : CompletableFuture.completedFuture(this);
     }
 
     private CompletableFuture<ScanPage> fetchNext() {
@@ -102,8 +92,7 @@ public final class ScanPage implements Page, Scan {
 
     @Override
     public List<KeyValue> entries() {
-        List<KeyValue> all = kv.namespace().all(response);
-        return all.subList(0, Math.min(all.size(), query.limit()));
+        return kv.namespace().all(response);
     }
 
     @Override

@@ -1,6 +1,9 @@
 package io.metastore.embedded.internal.keys;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.metastore.embedded.client.KeyValue;
+import java.util.Optional;
 
 /** A view of etcd's KeyValue message. */
 public record StoredKeyValue(io.metastore.api.rpc.KeyValue message) implements KeyValue {
@@ -42,6 +45,12 @@ public record StoredKeyValue(io.metastore.api.rpc.KeyValue message) implements K
     @Override
     public long leaseId() {
         return message.getLease();
+    }
+
+    /** Returns the key in escapes if it is not UTF-8. {@link #key} then has replacement characters, and is not unique. */
+    public static Optional<String> nameIfNotText(KeyValue entry) {
+        ByteString key = ByteString.copyFrom(entry.keyBytes());
+        return key.isValidUtf8() ? Optional.empty() : Optional.of(TextFormat.escapeBytes(key));
     }
 
     /** Omits the value, which may be large or secret. */

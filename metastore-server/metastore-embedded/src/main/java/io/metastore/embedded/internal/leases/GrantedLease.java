@@ -14,7 +14,6 @@ import io.metastore.embedded.internal.calls.Durations;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.calls.Rpc;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -34,8 +33,6 @@ public final class GrantedLease implements Lease, Futures.Releasable {
     private static final Logger LOG = LoggerFactory.getLogger(GrantedLease.class);
     private static final int RENEWALS_PER_TTL = 3;
     private static final Duration REVOKE_PAUSE = Duration.ofMillis(500);
-    /** Clients that start together must not choose the same IDs, as they could with a seed from the clock. */
-    private static final SecureRandom IDS = new SecureRandom();
 
     private final Rpc rpc;
     private final Leases leases;
@@ -59,14 +56,13 @@ public final class GrantedLease implements Lease, Futures.Releasable {
         this.lifetime = rpc.runtime().newLifetime();
     }
 
-    static CompletableFuture<GrantedLease> grant(Rpc caller, Leases leases, Duration ttl) {
+    /** With an ID of the client's choice, the grant can be repeated without creating a second lease. */
+    static CompletableFuture<GrantedLease> grant(Rpc caller, Leases leases, Duration ttl, long id) {
         Rpc rpc = caller.inTrace();
         long seconds =
                 Durations.requirePositive(ttl, "time to live").minusNanos(1).toSeconds() + 1;
         long sentNanos = System.nanoTime();
         CompletableFuture<GrantedLease> result = new CompletableFuture<>();
-        // With an ID of the client's choice, the grant can be repeated without creating a second lease.
-        long id = IDS.nextLong(1, Long.MAX_VALUE);
         rpc.call(
                         LeaseGrpc.getLeaseGrantMethod(),
                         LeaseGrantRequest.newBuilder().setID(id).setTTL(seconds).build())

@@ -24,10 +24,10 @@ import io.metastore.embedded.internal.leases.GrantedLease;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A place in the queue of a lock or election, with etcd's key layout (client/v3/concurrency). Each candidate creates the key
@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Candidate implements Leadership, Futures.Releasable {
 
+    /** With more permits, a waiter watches the whole queue. Its events then cost less than reading and watching so many keys. */
+    private static final int MAX_WATCHED_KEYS = 16;
+
     private final Locks locks;
     private final Rpc rpc;
     private final KvCalls kv;
@@ -47,7 +50,7 @@ public final class Candidate implements Leadership, Futures.Releasable {
     private final String key;
     private final CompletableFuture<Candidate> acquired;
     private volatile long createRevision;
-    private volatile @Nullable Watch watch;
+    private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
     /** The parameters of a campaign. {@code onContended} runs whenever the candidate has to wait for another. */
     record Request(String prefix, String value, int permits, Runnable onContended) {}
@@ -69,7 +72,7 @@ public final class Candidate implements Leadership, Futures.Releasable {
             }
         });
         lease.lifetime().whenComplete((done, closed) -> {
-            closeWatch();
+            watches.forEach(Watch::close);
             fail(closed == null ? expired() : closed);
         });
         lease.keepAlive();
@@ -136,9 +139,9 @@ public final class Candidate implements Leadership, Futures.Releasable {
     /** Completes when any of the keys is deleted. */
     private CompletableFuture<Void> awaitDeletion(List<KeyValue> entries, long fromRevision) {
         Set<String> keys = entries.stream().map(KeyValue::key).collect(Collectors.toSet());
-        Keys watched = keys.size() == 1
-                ? kv.namespace().single(entries.get(0).key())
-                : kv.namespace().prefix(request.prefix());
+        List<Keys> watched = keys.size() <= MAX_WATCHED_KEYS
+                ? keys.stream().map(kv.namespace()::single).toList()
+                : List.of(kv.namespace().prefix(request.prefix()));
         CompletableFuture<Void> deleted = new CompletableFuture<>();
         Consumer<WatchEvent> listener = event -> {
             if (event.isDelete() && keys.contains(event.key())) {
@@ -148,21 +151,25 @@ public final class Candidate implements Leadership, Futures.Releasable {
                 deleted.complete(null);
             }
         };
-        return locks.watches().openInternal(watched, fromRevision, listener).thenCompose(opened -> {
-            watch = opened;
-            deleted.thenRun(opened::close);
-            if (lease.lifetime().isDone()) {
-                opened.close();
-            }
-            return opened.whenClosedInternally();
-        });
-    }
-
-    private void closeWatch() {
-        Watch open = watch;
-        if (open != null) {
-            open.close();
+        for (Keys each : watched) {
+            locks.watches()
+                    .openInternal(each, fromRevision, listener)
+                    .thenCompose(opened -> {
+                        watches.add(opened);
+                        deleted.whenComplete((done, failure) -> {
+                            watches.remove(opened);
+                            opened.close();
+                        });
+                        if (lease.lifetime().isDone()) {
+                            opened.close();
+                        }
+                        return opened.whenClosedInternally();
+                    })
+                    .whenComplete((closed, failure) -> {
+                        var unused = failure == null ? deleted.complete(null) : deleted.completeExceptionally(failure);
+                    });
         }
+        return deleted;
     }
 
     private void fail(Throwable failure) {

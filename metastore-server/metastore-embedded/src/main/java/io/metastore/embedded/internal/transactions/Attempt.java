@@ -7,6 +7,7 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
+import io.metastore.api.rpc.TxnRequest;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.MetaStoreException;
@@ -15,6 +16,7 @@ import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
+import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.keys.Keys;
@@ -45,10 +47,16 @@ final class Attempt implements Transaction {
     private final List<Condition> required = new ArrayList<>();
     private long revision;
     private @Nullable RejectedException failedRead;
+    private long failedReadNanos;
     private boolean finished;
 
-    Attempt(KvCalls kv) {
+    /** See {@link Transactions#markAddsJob}. */
+    boolean addsJob;
+
+    /** @param revision 0 for the latest */
+    Attempt(KvCalls kv, long revision) {
         this.kv = kv;
+        this.revision = revision;
     }
 
     @Override
@@ -79,7 +87,13 @@ final class Attempt implements Transaction {
             ScanPage scan =
                     Futures.await(ScanPage.first(kv, Query.prefix(prefix).atRevision(revision)));
             revision = scan.revision();
-            scan.forEach(entry -> found.put(entry.key(), Optional.of(entry)));
+            for (KeyValue entry : scan) {
+                StoredKeyValue.nameIfNotText(entry).ifPresent(name -> {
+                    throw new RejectedException(
+                            Reason.INVALID_REQUEST, "the prefix has a key that is not UTF-8: " + name);
+                });
+                found.put(entry.key(), Optional.of(entry));
+            }
             return scan;
         });
         prefixes.add(prefix);
@@ -97,18 +111,25 @@ final class Attempt implements Transaction {
 
     /** Nothing was sent that could take effect, so every failure is a rejection. */
     private <T> T read(Supplier<T> request) {
+        long start = System.nanoTime();
         try {
-            return request.get();
+            // A thread of a fork-join pool runs unrelated tasks while it waits.
+            return FunctionScope.run(false, request);
         } catch (MetaStoreException failure) {
-            // After a failover, the member can be behind the revision.
-            boolean repeatable = Errors.isTransient(failure)
-                    || failure.reason() == Reason.COMPACTED
-                    || Errors.is(failure, EtcdError.FUTURE_REVISION);
-            RejectedException rejected = new RejectedException(
-                    repeatable ? Reason.UNAVAILABLE : failure.reason(), String.valueOf(failure.getMessage()));
-            failedRead = repeatable ? rejected : failedRead;
-            throw rejected;
+            if (!isRepeatable(failure)) {
+                throw Errors.withoutEffect(failure);
+            }
+            failedRead = new RejectedException(Reason.UNAVAILABLE, String.valueOf(failure.getMessage()));
+            failedReadNanos = start;
+            throw failedRead;
         }
+    }
+
+    /** Whether a new run can succeed. After a failover, the member can be behind this run's revision. */
+    static boolean isRepeatable(MetaStoreException failure) {
+        return Errors.isTransient(failure)
+                || failure.reason() == Reason.COMPACTED
+                || Errors.is(failure, EtcdError.FUTURE_REVISION);
     }
 
     @Override
@@ -151,16 +172,56 @@ final class Attempt implements Transaction {
         }
     }
 
-    /** Ends the run. Throws if it must be repeated because a read has failed, even if the function has caught that. */
-    void finish() {
+    /** Ends the run. Returns the failure of a read if the run must be repeated, even if the function has caught that. */
+    Optional<RejectedException> finish() {
         finished = true;
-        if (failedRead != null) {
-            throw failedRead;
+        return Optional.ofNullable(failedRead);
+    }
+
+    /** When the read that failed was sent. */
+    long failedReadNanos() {
+        return failedReadNanos;
+    }
+
+    /** The revision of the reads, or 0 if there are none. */
+    long revision() {
+        return revision;
+    }
+
+    /** Whether the reads have the same results at a later revision. It repeats them, so their number has no limit. */
+    boolean isCurrentAt(long later) {
+        if (later == revision) {
+            return true;
         }
+        Attempt repeated = new Attempt(kv, later);
+        prefixes.forEach(repeated::getPrefix);
+        reads.keySet().forEach(repeated::get);
+        return repeated.reads.equals(reads);
+    }
+
+    /**
+     * A restore can bring back a key of a prefix with its old revision, which no condition notices. So if a prefix was read, this
+     * returns a read that fails unless the store's history has this run's revision.
+     */
+    List<RequestOp> historyCheck() {
+        return prefixes.stream()
+                .limit(1)
+                .map(prefix -> RequestOp.newBuilder()
+                        .setRequestRange(kv.namespace().prefixOrAll(prefix).countFirst().toBuilder()
+                                .setRevision(revision))
+                        .build())
+                .toList();
+    }
+
+    /** Returns the writes, on the condition that the reads are current and the required conditions true. */
+    TxnRequest.Builder request() {
+        List<Condition> conditions = unchanged();
+        conditions.addAll(required);
+        return kv.request(new Txn(conditions, List.of(), List.of())).addAllSuccess(operations());
     }
 
     /** The conditions that are true if no read is outdated. A prefix's own condition cannot notice a deleted key. */
-    List<Condition> unchanged() {
+    private List<Condition> unchanged() {
         List<Condition> conditions = new ArrayList<>();
         reads.forEach((key, entry) -> conditions.add(
                 Condition.modifiedAt(key, entry.map(KeyValue::modRevision).orElse(0L))));
@@ -173,11 +234,15 @@ final class Attempt implements Transaction {
         return required;
     }
 
-    Set<String> writtenKeys() {
-        return writes.keySet();
+    /** The stored keys, sorted. */
+    List<ByteString> writtenKeys() {
+        return writes.keySet().stream()
+                .map(kv.namespace()::encode)
+                .sorted(ByteString.unsignedLexicographicalComparator())
+                .toList();
     }
 
-    List<RequestOp> operations() {
+    private List<RequestOp> operations() {
         List<RequestOp> operations = new ArrayList<>();
         writes.forEach((key, entry) -> {
             Keys stored = kv.namespace().single(key);

@@ -1,7 +1,8 @@
 package io.metastore.embedded.internal.transactions;
 
-import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
+import io.metastore.api.EtcdError;
+import io.metastore.api.Reserved;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
@@ -13,106 +14,129 @@ import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.RejectedException;
-import io.metastore.embedded.client.Watch;
-import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.calls.Rpc;
 import io.metastore.embedded.internal.keys.Keys;
-import io.metastore.embedded.internal.keys.KvCalls;
-import io.metastore.embedded.internal.keys.Namespace;
-import io.metastore.embedded.internal.watches.WatchGroups;
-import io.metastore.embedded.internal.watches.Watches;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A key that shows whether a commit was applied. The commit requires the key's last revision, and writes the key again. If its
- * response is lost, the client overwrites the key unless it has changed. Either the commit has changed it, or the commit can never
- * succeed, however late it arrives. One thread uses a marker at a time.
+ * A key that shows whether a commit was applied. The network may deliver any number of copies of a request, at any time and whatever
+ * the client has received. One thread uses a marker at a time.
+ *
+ * <p>A commit requires the key's last revision, and writes its own sequence number. Every other write of the key is a fence, which
+ * changes only the revision. So at most one copy is applied, none is applied after a fence, and the value then tells the outcome. A
+ * commit whose conditions are false is its own fence. After any error, the client sends one.
  */
 final class CommitMarker {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+
     /** An interrupt usually means a shutdown, which should still learn the outcome from a healthy cluster. */
     private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(1);
 
-    /** A commit writes an empty value. */
-    private static final ByteString FENCED = ByteString.copyFromUtf8("fenced");
+    /** A user may use every marker whose key it knows. */
+    private static final SecureRandom KEYS = new SecureRandom();
 
-    private final Keys key;
+    private final Keys key = new Keys(Reserved.newMarker(KEYS), ByteString.EMPTY);
     private final long leaseId;
+
+    /** A late copy of the creation can create the key again, without its value. */
+    private final long createRevision;
+
     private long revision;
+    private long sequence;
+    private ByteString value = ByteString.EMPTY;
     private boolean usable = true;
 
-    private CommitMarker(ByteString key, long leaseId) {
-        this.key = new Keys(key, ByteString.EMPTY);
-        this.leaseId = leaseId;
-    }
-
     /** Creates the key first. Otherwise its absence could also mean that someone has deleted it after the commit. */
-    static CommitMarker create(Rpc rpc, ByteString key, long leaseId) {
-        CommitMarker marker = new CommitMarker(key, leaseId);
+    CommitMarker(Rpc rpc, long leaseId) {
+        this.leaseId = leaseId;
         TxnRequest request = TxnRequest.newBuilder()
-                .addCompare(marker.unchanged())
-                .addSuccess(marker.put())
-                .addSuccess(marker.get())
-                .addFailure(marker.get())
+                .addCompare(unchanged())
+                .addSuccess(put())
+                .addSuccess(get())
+                .addFailure(get())
                 .build();
-        marker.revision =
-                lastRead(send(rpc.repeatable(), request)).orElseThrow().getModRevision();
-        return marker;
+        KeyValue created = lastRead(send(rpc.repeatable(), request)).orElseThrow();
+        this.createRevision = created.getCreateRevision();
+        this.revision = created.getModRevision();
     }
 
-    /** Whether the user may read and write this key. The request changes nothing. */
-    static boolean isPermitted(Rpc rpc, ByteString key) {
-        CommitMarker marker = new CommitMarker(key, KvCalls.NO_LEASE);
-        TxnRequest never = TxnRequest.newBuilder()
-                .addCompare(marker.unchanged().setResult(Compare.CompareResult.LESS))
-                .addSuccess(marker.put())
-                .build();
-        try {
-            send(rpc.repeatable(), never);
-            return true;
-        } catch (RejectedException rejected) {
-            if (rejected.reason() != Reason.PERMISSION_DENIED) {
-                throw rejected;
-            }
-            return false;
-        }
-    }
-
-    /** Whether the key is known to exist at its last revision, with no commit in flight. */
+    /** Whether the key was last seen to exist, and no copy of a commit can succeed any more. */
     boolean isUsable() {
         return usable;
     }
 
-    /** Returns whether the transaction was applied. If it returns false or throws a rejection, it never will be. */
-    boolean commit(Rpc rpc, WatchGroups watches, TxnRequest.Builder txn) {
-        TxnRequest request =
-                txn.addCompare(unchanged()).addSuccess(put()).addFailure(get()).build();
-        usable = false;
-        TxnResponse response;
+    /**
+     * Returns whether the transaction was applied. If it returns false or throws a rejection, it never will be.
+     *
+     * @param settleTimeout for finding out the outcome after an error
+     */
+    boolean commit(Rpc rpc, Commit commit, Duration settleTimeout) {
         try {
-            response = awaitCommit(rpc.call(KVGrpc.getTxnMethod(), request));
-        } catch (MetaStoreException failure) {
-            // etcd can apply the write that crosses its quota, and still reject it.
-            if (failure instanceof RejectedException && failure.reason() != Reason.NO_SPACE) {
-                usable = true;
-                throw failure;
+            return commit(
+                    rpc, commit, commit.request().toBuilder().addAllSuccess(commit.historyCheck()), settleTimeout);
+        } catch (RejectedException rejected) {
+            if (commit.historyCheck().isEmpty() || !Errors.is(rejected, EtcdError.TOO_MANY_OPS)) {
+                throw rejected;
             }
-            if (settle(rpc, watches, failure)) {
+        }
+        // The writes leave no room for the check. After a commit with only the check, the marker's revision proves the
+        // history.
+        return commit(rpc, commit, TxnRequest.newBuilder().addAllSuccess(commit.historyCheck()), settleTimeout)
+                && commit(rpc, commit, commit.request().toBuilder(), settleTimeout);
+    }
+
+    private boolean commit(Rpc rpc, Commit commit, TxnRequest.Builder txn, Duration settleTimeout) {
+        value = ByteString.copyFromUtf8(Long.toString(++sequence))
+                .concat(commit.addsJob() ? Reserved.ADDS_JOB : ByteString.EMPTY);
+        TxnRequest request = txn.addCompare(unchanged())
+                .addSuccess(put())
+                .addFailure(fence())
+                .addFailure(get())
+                .build();
+        usable = false;
+        AtomicBoolean wasSent = new AtomicBoolean();
+        MetaStoreException failure = null;
+        try {
+            TxnResponse response =
+                    awaitCommit(rpc.call(KVGrpc.getTxnMethod(), request, cause -> wasSent.set(cause.wasEverSent())));
+            if (response.getSucceeded()) {
+                revision = response.getHeader().getRevision();
+                usable = true;
                 return true;
             }
-            throw Errors.withoutEffect(failure);
+            Optional<KeyValue> fenced = lastRead(response).filter(this::isOriginal);
+            if (fenced.isPresent()) {
+                return advanceTo(fenced.get());
+            }
+        } catch (RejectedException rejected) {
+            // In process there is no proxy, so a rejection concerns the only copy.
+            if (!wasSent.get() || !rpc.invoker().router().isRemote()) {
+                usable = !Errors.is(rejected, EtcdError.KEY_NOT_FOUND); // only the fence needs its key
+if (usable) {
+throw rejected;
+}
+return false;
+            }
+            failure = rejected;
+        } catch (OutcomeUnknownException unanswered) {
+            failure = unanswered;
         }
-        if (response.getSucceeded()) {
-            revision = response.getHeader().getRevision();
-            usable = true;
+        if (settle(rpc.withTimeout(settleTimeout).urgent().repeatable(), commit.readRevision(), failure)) {
             return true;
         }
-        return lastRead(response).map(this::advanceTo).orElse(false); // a proxy may have sent the request twice
+        // Without its marker, the commit is repeated with another. An error with another cause then occurs again.
+if (failure != null && (usable || failure.reason() == Reason.NO_SPACE)) {
+            throw Errors.withoutEffect(failure);
+        }
+        return false;
     }
 
     private static TxnResponse awaitCommit(CompletableFuture<TxnResponse> response) {
@@ -127,72 +151,94 @@ final class CommitMarker {
         return Futures.await(response);
     }
 
-    /** Returns whether the commit in flight has written this version of the key. */
-    private boolean advanceTo(KeyValue current) {
-        boolean applied = current.getCreateRevision() <= revision
-                && current.getModRevision() > revision
-                && current.getValue().isEmpty();
-        usable = applied || current.getModRevision() == revision;
-        revision = current.getModRevision();
-        return applied;
+    private boolean isOriginal(KeyValue entry) {
+        return entry.getCreateRevision() == createRevision;
     }
 
-    /** Finds out whether a commit without a response was applied, and otherwise prevents it. */
-    private boolean settle(Rpc caller, WatchGroups watches, MetaStoreException lost) {
-        Duration patience = Comparators.max(caller.timeout(), ClientRuntime.DEFAULT_TIMEOUT);
-        Rpc rpc = caller.withTimeout(patience).urgent().repeatable();
+    /** Returns whether the commit was applied before this fence. */
+    private boolean advanceTo(KeyValue fenced) {
+        revision = fenced.getModRevision();
+        usable = true;
+        return fenced.getValue().equals(value);
+    }
+
+    /** Finds out whether the commit was applied, and otherwise prevents it. */
+    private boolean settle(Rpc rpc, long readRevision, @Nullable MetaStoreException cause) {
         TxnRequest.Builder fence = TxnRequest.newBuilder()
-                .addCompare(unchanged())
-                .addSuccess(put(FENCED))
-                .addFailure(get());
+                .addCompare(Compare.newBuilder()
+                        .setKey(key.start())
+                        .setTarget(Compare.CompareTarget.CREATE)
+                        .setCreateRevision(createRevision))
+                .addSuccess(fence())
+                .addSuccess(get());
         long start = System.nanoTime();
         while (!Thread.currentThread().isInterrupted()) {
             try {
                 TxnResponse response = send(rpc, fence.build());
-                return !response.getSucceeded()
-                        && lastRead(response)
-                                .map(this::advanceTo)
-                                .orElseGet(() -> wasWrittenBeforeDeletion(rpc, watches));
+                Optional<KeyValue> fenced = response.getSucceeded() ? lastRead(response) : Optional.empty();
+                return fenced.isPresent()
+                        ? advanceTo(fenced.get())
+                        : wasWrittenBetween(
+                                rpc,
+                                Math.max(revision, readRevision),
+                                response.getHeader().getRevision());
             } catch (MetaStoreException failure) {
                 if (failure.reason() == Reason.NO_SPACE && fence.getSuccess(0).hasRequestPut()) {
                     fence.setSuccess(0, RequestOp.newBuilder().setRequestDeleteRange(key.delete()));
-                } else if (!Errors.isTransient(failure)
-                        || Duration.ofNanos(System.nanoTime() - start).compareTo(patience) > 0) {
+                } else if (!(Errors.isTransient(failure) || Errors.is(failure, EtcdError.FUTURE_REVISION))
+                        || Duration.ofNanos(System.nanoTime() - start).compareTo(rpc.timeout()) > 0) {
                     throw new OutcomeUnknownException(
                             failure.reason(),
                             "cannot find out whether the transaction was applied: " + failure.getMessage(),
-                            lost);
+                            cause);
                 }
                 Futures.sleep(RETRY_PAUSE);
             }
         }
-        throw new OutcomeUnknownException(Reason.INTERRUPTED, "interrupted while waiting for the commit", lost);
+        throw new OutcomeUnknownException(Reason.INTERRUPTED, "interrupted while waiting for the commit", cause);
     }
 
-    /** A fence in a full store, the expiry of its lease or another client has deleted the key. Its history shows what came first. */
-    private boolean wasWrittenBeforeDeletion(Rpc rpc, WatchGroups watches) {
-        CompletableFuture<Boolean> written = new CompletableFuture<>();
-        var timeout = rpc.runtime()
-                .schedule(
-                        rpc.timeout(),
-                        () -> written.completeExceptionally(
-                                new RejectedException(Reason.UNAVAILABLE, "the cluster has not sent its history")));
-        try (Watch watch = Futures.await(new Watches(new KvCalls(rpc, Namespace.NONE), watches)
-                .openInternal(
-                        key,
-                        revision + 1,
-                        event -> written.complete(event.current()
-                                .filter(put -> put.value().isEmpty())
-                                .isPresent())))) {
-            var unused = watch.whenClosed().whenComplete((closed, failure) -> {
-                if (failure != null) {
-                    written.completeExceptionally(failure);
+    /**
+     * A fence in a full store, the expiry of its lease or another client has deleted the key. A binary search of the history finds
+     * its last value.
+     *
+     * @param before a revision from before the commit was sent
+     * @param deleted a revision without the key
+     */
+    private boolean wasWrittenBetween(Rpc rpc, long before, long deleted) {
+        RejectedException compacted = null;
+        long low = before;
+        long high = deleted;
+        while (high - low > 1) {
+            long middle = low + (high - low) / 2;
+            try {
+                Optional<KeyValue> past = Futures.await(rpc.call(
+                                KVGrpc.getRangeMethod(),
+                                key.range().setRevision(middle).build()))
+                        .getKvsList()
+                        .stream()
+                        .filter(this::isOriginal)
+                        .findFirst();
+                if (past.isEmpty()) {
+                    high = middle;
+                    continue;
                 }
-            });
-            return Futures.await(written);
-        } finally {
-            timeout.cancel(false);
+                if (past.get().getValue().equals(value)) {
+                    return true;
+                }
+                compacted = null;
+            } catch (RejectedException rejected) {
+                if (rejected.reason() != Reason.COMPACTED) {
+                    throw rejected;
+                }
+                compacted = rejected;
+            }
+            low = middle;
         }
+        if (compacted != null) {
+            throw compacted;
+        }
+        return false;
     }
 
     private Compare.Builder unchanged() {
@@ -203,18 +249,15 @@ final class CommitMarker {
     }
 
     private RequestOp.Builder put() {
-        return put(ByteString.EMPTY);
-    }
+return RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key.start()).setValue(value).setLease(leaseId));
+}
 
-    private RequestOp.Builder put(ByteString value) {
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder()
-                        .setKey(key.start())
-                        .setValue(value)
-                        .setLease(leaseId));
-    }
+/** Fails if the key is gone. */
+private RequestOp.Builder fence() {
+return RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key.start()).setIgnoreValue(true).setIgnoreLease(true));
+}
 
-    private RequestOp.Builder get() {
+private RequestOp.Builder get() {
         return RequestOp.newBuilder().setRequestRange(key.range());
     }
 

@@ -1,155 +1,261 @@
 package io.metastore.embedded.internal.transactions;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import com.google.common.collect.Comparators;
+import com.google.protobuf.ByteString;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.TxnRequest;
-import io.metastore.embedded.client.Condition;
-import io.metastore.embedded.client.MetaStoreException;
+import io.metastore.api.rpc.TxnResponse;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.OutcomeUnknownException;
+import io.metastore.embedded.client.QueueFullException;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.client.Txn;
+import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
-import io.metastore.embedded.internal.calls.Rpc;
 import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.transactions.Transactions.Turn;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a transaction's function until its writes are committed on the reads that it made. One call uses one instance. */
-public final class Transactor {
+final class Transactor {
     private static final Duration OUTAGE_PAUSE = Duration.ofMillis(100);
-    /** Taking turns only saves work, so a transaction does not wait long for one whose function is slow. */
-    private static final Duration MAX_TURN_WAIT = Duration.ofSeconds(1);
 
-    private final Rpc rpc;
-    private final KvCalls kv;
-    private final CommitMarkers markers;
-    private final List<Lock> turns = new ArrayList<>();
-    private @Nullable Long firstFailureNanos;
+    /** The longest pause after a conflict, and the shortest timeout of a run, as a fraction of the client's timeout. */
+    private static final int TIMEOUT_SLICES = 16;
 
-    public Transactor(KvCalls kv, CommitMarkers markers) {
-        this.rpc = kv.rpc();
-        this.kv = kv;
-        this.markers = markers;
+    private static final int BACKOFF_GROWTH = 4;
+
+    /** Each refusal of a remote client costs the store a fence, so producers that retry at once would use the consumers' space. */
+    private static final Duration QUEUE_FULL_MEMORY = Duration.ofSeconds(1);
+
+    private final Transactions shared;
+    private final KvCalls caller;
+    private final long timeoutNanos;
+    private final List<Turn> turns = new ArrayList<>();
+
+    /** The start of the first request that failed or met a conflict. The timeout counts from there. */
+    private @Nullable Long troubleNanos;
+
+    private long backoffNanos;
+
+    Transactor(Transactions shared, KvCalls caller) {
+        this.shared = shared;
+        this.caller = caller;
+        this.timeoutNanos = TimeUnit.NANOSECONDS.convert(caller.rpc().timeout());
     }
 
-    public <T extends @Nullable Object> T run(Function<Transaction, T> function) {
+    <T extends @Nullable Object> T run(Function<Transaction, T> function) {
         try {
             while (true) {
-                Attempt attempt = new Attempt(kv);
+                KvCalls kv = troubleNanos == null
+                        ? caller
+                        : caller.via(caller.rpc()
+                                .withTimeout(Duration.ofNanos(Math.max(nanosLeft(), timeoutNanos / TIMEOUT_SLICES))));
+                Attempt attempt = new Attempt(kv, 0);
                 T result;
                 try {
-                    result = function.apply(attempt);
+                    result = FunctionScope.run(true, () -> function.apply(attempt));
                 } catch (RuntimeException thrown) {
                     if (finish(attempt)) {
                         throw thrown;
                     }
                     continue;
                 }
-                if (finish(attempt) && commit(attempt)) {
+                if (finish(attempt) && commit(kv, attempt)) {
+                    turns.forEach(turn -> turn.progressNanos = System.nanoTime());
                     return result;
                 }
             }
         } finally {
-            turns.forEach(Lock::unlock);
+            turns.forEach(turn -> turn.lock.unlock());
         }
     }
 
     /** Returns false if the run does not count, because a read has failed. */
     private boolean finish(Attempt attempt) {
-        try {
-            attempt.finish();
-            return true;
-        } catch (RejectedException failedRead) {
-            pauseAfter(failedRead);
-            return false;
-        }
+        Optional<RejectedException> failedRead = attempt.finish();
+        failedRead.ifPresent(failure -> pauseAfter(failure, attempt.failedReadNanos()));
+        return failedRead.isEmpty();
     }
 
     /** Returns false if the function must run again. */
-    private boolean commit(Attempt attempt) {
+    private boolean commit(KvCalls kv, Attempt attempt) {
+        long start = System.nanoTime();
         try {
-            if (attempt.writtenKeys().isEmpty() ? confirm(attempt) : write(attempt)) {
+            if (attempt.writtenKeys().isEmpty() ? confirm(kv, attempt) : write(kv, attempt)) {
                 return true;
             }
-            // With outdated reads, the function may require something else next time.
-            if (!holds(attempt.required()) && holds(attempt.unchanged())) {
-                throw new RejectedException(
-                        Reason.CONDITION_FAILED, "a required condition is false: " + attempt.required());
-            }
         } catch (RejectedException rejected) {
-            pauseAfter(rejected);
+            pauseAfter(rejected, start);
             return false;
         }
-        requireTime("the transaction has had conflicts for " + rpc.timeout().toMillis() + " ms");
-        awaitTurn(attempt);
+        requireTime(start, conflicts());
+        if (turns.isEmpty() && !attempt.writtenKeys().isEmpty()) {
+            awaitTurns(attempt);
+        } else {
+            backOff(System.nanoTime() - start);
+        }
         return false;
     }
 
     /** Reads at one revision are serializable as they are. */
-    private boolean confirm(Attempt attempt) {
-        return attempt.required().isEmpty() || holds(conditionsOf(attempt));
-    }
-
-    private boolean write(Attempt attempt) {
-        TxnRequest.Builder request = TxnRequest.newBuilder().addAllSuccess(attempt.operations());
-        conditionsOf(attempt).forEach(condition -> request.addCompare(kv.compare(condition)));
-        String written = attempt.writtenKeys().iterator().next();
-        return markers.commit(rpc, kv.namespace().encode(written), request);
-    }
-
-    private static List<Condition> conditionsOf(Attempt attempt) {
-        List<Condition> conditions = attempt.unchanged();
-        conditions.addAll(attempt.required());
-        return conditions;
-    }
-
-    private boolean holds(List<Condition> conditions) {
+    private static boolean confirm(KvCalls kv, Attempt attempt) {
+        if (attempt.required().isEmpty()) {
+            return true;
+        }
         try {
-            return conditions.isEmpty()
-                    || Futures.await(kv.commit(new Txn(conditions, List.of(), List.of())))
-                            .succeeded();
+            if (test(kv, attempt.request().addAllSuccess(attempt.historyCheck()))
+                    .getSucceeded()) {
+                return true;
+            }
+        } catch (RejectedException rejected) {
+            if (!Errors.is(rejected, EtcdError.TOO_MANY_OPS)) {
+                throw rejected;
+            }
+        }
+        TxnResponse conditions = testRequired(kv, attempt);
+        return attempt.isCurrentAt(conditions.getHeader().getRevision()) && requireTrue(attempt, conditions);
+    }
+
+    private boolean write(KvCalls kv, Attempt attempt) {
+        FunctionScope.requireOutside("a nested transaction", "the outer transaction's tx");
+        if (turns.isEmpty() && attempt.revision() != 0 && isAnyTurnTaken(attempt)) {
+            return false; // the holder is about to change the key, and must not be overtaken
+        }
+        if (attempt.addsJob && shared.queueFullUntilNanos - System.nanoTime() > 0) {
+            throw queueFull();
+        }
+        if (send(kv, attempt)) {
+            return true;
+        }
+        if (!attempt.required().isEmpty()) {
+            // With outdated reads, the function may require something else next time.
+            TxnResponse conditions = testRequired(kv, attempt);
+            if (!conditions.getSucceeded()
+                    && attempt.isCurrentAt(conditions.getHeader().getRevision())) {
+                return requireTrue(attempt, conditions);
+            }
+        }
+        return false;
+    }
+
+    private boolean send(KvCalls kv, Attempt attempt) {
+        Duration settleTimeout = Comparators.max(caller.rpc().timeout(), ClientRuntime.DEFAULT_TIMEOUT);
+        Commit commit =
+                new Commit(attempt.request().build(), attempt.historyCheck(), attempt.revision(), attempt.addsJob);
+        try {
+            return shared.markers.commit(kv.rpc(), commit, settleTimeout);
+        } catch (RejectedException rejected) {
+            if (!attempt.addsJob || rejected.reason() != Reason.NO_SPACE) {
+                throw rejected;
+            }
+            if (kv.rpc().invoker().router().isRemote()) {
+                shared.queueFullUntilNanos = System.nanoTime() + QUEUE_FULL_MEMORY.toNanos();
+            }
+            throw queueFull();
+        }
+    }
+
+    private static TxnResponse testRequired(KvCalls kv, Attempt attempt) {
+        return test(kv, kv.request(new Txn(attempt.required(), List.of(), List.of())));
+    }
+
+    private static TxnResponse test(KvCalls kv, TxnRequest.Builder request) {
+        try {
+            return Futures.await(kv.rpc().call(KVGrpc.getTxnMethod(), request.build()));
         } catch (OutcomeUnknownException unanswered) {
             throw Errors.withoutEffect(unanswered);
         }
     }
 
-    private void pauseAfter(MetaStoreException failure) {
-        if (!Errors.isTransient(failure)) {
+    private static boolean requireTrue(Attempt attempt, TxnResponse conditions) {
+        if (!conditions.getSucceeded()) {
+            throw new RejectedException(
+                    Reason.CONDITION_FAILED, "a required condition is false: " + attempt.required());
+        }
+        return true;
+    }
+
+    private static QueueFullException queueFull() {
+        return new QueueFullException(
+                "cannot add a job, because the store is nearly full: complete jobs, compact its history or raise its quota");
+    }
+
+    private String conflicts() {
+        return "the transaction has had conflicts for " + caller.rpc().timeout().toMillis() + " ms";
+    }
+
+    private void pauseAfter(RejectedException failure, long requestNanos) {
+        if (!Attempt.isRepeatable(failure)) {
             throw failure;
         }
-        requireTime(String.valueOf(failure.getMessage()));
+        requireTime(requestNanos, String.valueOf(failure.getMessage()));
+        sleep(OUTAGE_PAUSE);
+    }
+
+    /** Another client has won. The random pause starts at the duration of a commit, and grows with each conflict. */
+    private void backOff(long commitNanos) {
+        backoffNanos = Math.min(Math.max(backoffNanos, commitNanos), timeoutNanos / TIMEOUT_SLICES / BACKOFF_GROWTH)
+                * BACKOFF_GROWTH;
+        sleep(Duration.ofNanos(
+                Math.min(ThreadLocalRandom.current().nextLong(backoffNanos + 1), Math.max(0, nanosLeft()))));
+    }
+
+    private static void sleep(Duration pause) {
         try {
-            Futures.sleep(OUTAGE_PAUSE);
+            Futures.sleep(pause);
         } catch (OutcomeUnknownException interrupted) {
             throw Errors.withoutEffect(interrupted);
         }
     }
 
-    private void requireTime(String problem) {
-        if (firstFailureNanos == null) {
-            firstFailureNanos = System.nanoTime();
-        } else if (Duration.ofNanos(System.nanoTime() - firstFailureNanos).compareTo(rpc.timeout()) > 0) {
+    private void requireTime(long requestNanos, String problem) {
+        troubleNanos = requireNonNullElse(troubleNanos, requestNanos);
+        if (nanosLeft() <= 0) {
             throw new RejectedException(Reason.UNAVAILABLE, problem);
         }
     }
 
-    /** After a conflict, this client's transactions on the same keys take turns. Otherwise all but one would fail each time. */
-    private void awaitTurn(Attempt attempt) {
-        if (!turns.isEmpty()) {
-            return;
-        }
-        long deadline = System.nanoTime() + MAX_TURN_WAIT.toNanos();
+    private long nanosLeft() {
+        return timeoutNanos - (System.nanoTime() - requireNonNull(troubleNanos));
+    }
+
+    private boolean isAnyTurnTaken(Attempt attempt) {
+        return attempt.writtenKeys().stream()
+                .map(shared.turns::getIfPresent)
+                .anyMatch(turn -> turn != null && turn.lock.isLocked());
+    }
+
+    /** Takes the turns in the order of their keys. The timeout starts again whenever a transaction ahead of this one commits. */
+    private void awaitTurns(Attempt attempt) {
         try {
-            for (Lock turn : rpc.runtime().contendedKeys().bulkGet(attempt.writtenKeys())) {
-                if (turn.tryLock(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                    turns.add(turn);
-                }
+            for (ByteString key : attempt.writtenKeys()) {
+                Turn turn = shared.turns.getUnchecked(key);
+                boolean taken;
+                do {
+                    taken = turn.lock.tryLock(nanosLeft(), TimeUnit.NANOSECONDS);
+                    if (taken) {
+                        turns.add(turn);
+                    }
+                    long progress = turn.progressNanos;
+                    if (progress - requireNonNull(troubleNanos) > 0) {
+                        troubleNanos = progress;
+                    }
+                    requireTime(progress, conflicts());
+                } while (!taken);
             }
         } catch (InterruptedException interrupted) {
             throw Errors.withoutEffect(Futures.interrupted(interrupted));

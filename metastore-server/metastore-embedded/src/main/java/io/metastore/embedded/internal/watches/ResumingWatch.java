@@ -3,6 +3,7 @@ package io.metastore.embedded.internal.watches;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.util.concurrent.ExecutionSequencer;
+import io.metastore.api.Reserved;
 import io.metastore.api.rpc.Event;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
@@ -221,8 +222,8 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
             return false;
         }
         List<Event> events = cursor.take(response);
-        if (!keys.end().isEmpty()) {
-            events.removeIf(event -> Keys.isMarker(event.getKv().getKey()));
+        if (keys.spansReserved()) {
+            events.removeIf(event -> event.getKv().getKey().startsWith(Reserved.PREFIX));
         }
         // After a broken stream, the response that completes a revision can consist of repeated events.
         if ((!events.isEmpty() || insideRevision) && !isClosed()) {

@@ -3,9 +3,12 @@ package io.metastore.server.internal.base.data;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
+import io.metastore.server.internal.base.memory.HeapSpaceGuard;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.Quota;
+import io.metastore.storage.state.Reserve;
 import io.metastore.storage.state.StateMachine;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,10 +26,22 @@ import org.slf4j.LoggerFactory;
 public final class SpaceAlarm {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceAlarm.class);
 
+    /** Draining a queue of small jobs writes about twice the history that filling it did, and by default nothing compacts that. */
+    private static final int RESERVE_QUOTAS = 4;
+
+    /** Unlike a quota, the heap cannot be exceeded by much. */
+    private static final double RESERVE_HEAP_LEVEL = 1.1;
+
+    /** A queue's producers leave a tenth of the capacity for the writes of its consumers. */
+    private static final int CONSUMER_SHARES = 10;
+
+    private static final String ADVICE = "delete keys, compact and defragment, or set --auto-compaction-mode=quota";
+
     private final StateMachine state;
     private final Quota quota;
     private final Function<Command, CompletableFuture<Outcome>> submit;
-    private final BooleanSupplier storageFull;
+    private final BooleanSupplier diskFull;
+    private final HeapSpaceGuard heap;
     private final long memberId;
     private final AtomicReference<@Nullable CompletableFuture<?>> raising = new AtomicReference<>();
     /**
@@ -35,6 +50,7 @@ public final class SpaceAlarm {
      */
     private final AtomicBoolean logged = new AtomicBoolean();
 
+    private final AtomicBoolean refusesJobs = new AtomicBoolean();
     private volatile @Nullable Throttle throttle;
 
     /** Delays writes while space is being freed. */
@@ -44,19 +60,18 @@ public final class SpaceAlarm {
         CompletableFuture<Void> delay(long writeBytes);
     }
 
-    /**
-     * @param storageFull whether a disk, or the in-memory engine, has too little space for writes that grow the
-     * data
-     */
+    /** @param diskFull whether a disk has too little space for writes that grow the data */
     public SpaceAlarm(
             StateMachine state,
             Quota quota,
             Function<Command, CompletableFuture<Outcome>> submit,
-            BooleanSupplier storageFull,
+            BooleanSupplier diskFull,
+            HeapSpaceGuard heap,
             long memberId) {
         this.state = state;
         this.submit = submit;
-        this.storageFull = storageFull;
+        this.diskFull = diskFull;
+        this.heap = heap;
         this.memberId = memberId;
         this.quota = quota;
     }
@@ -72,14 +87,54 @@ public final class SpaceAlarm {
             return null;
         }
         long cost = command.spaceCost();
-        return cost == 0 ? null : active.delay(cost);
+        return cost == 0 ? null : active.delay(crowdsOutConsumers(command) ? cost + consumerBytes() : cost);
     }
 
     /**
      * Whether the command fits within the quota, by etcd's cost estimate.
      */
     public boolean fits(Command command) {
-        return quota.hasSpaceFor(command) && (!storageFull.getAsBoolean() || command.spaceCost() == 0);
+        return (quota.hasSpaceFor(command) && (!isStorageFull() || command.spaceCost() == 0)) || fitsReserve(command);
+    }
+
+    private boolean isStorageFull() {
+        return diskFull.getAsBoolean() || heap.isFull();
+    }
+
+    private boolean fitsReserve(Command command) {
+        return Reserve.covers(command)
+                && state.members().levels().level() >= FeatureLevel.RESERVED_KEYS
+                && !diskFull.getAsBoolean()
+                && heap.level(0) < RESERVE_HEAP_LEVEL
+                && (quota.bytes() < 0 || state.dbSize() / RESERVE_QUOTAS < quota.bytes());
+    }
+
+    /** Whether the command adds a job that would take the space of the consumers. It must then fail without raising the alarm. */
+    public boolean refusesJob(Command command) {
+        if (!Reserve.addsJob(command)) {
+            return false;
+        }
+        boolean refused = crowdsOutConsumers(command);
+        if (refusesJobs.compareAndSet(!refused, refused) && refused) {
+            LOG.warn(
+                    "refusing new jobs of work queues to avoid NOSPACE: {} dbSize={} quota={}",
+                    ADVICE,
+                    state.dbSize(),
+                    quota.reportedBytes());
+        }
+        return refused;
+    }
+
+    private boolean crowdsOutConsumers(Command command) {
+        if (!Reserve.addsJob(command)) {
+            return false;
+        }
+        long bytes = command.spaceCost() + consumerBytes();
+        return heap.level(bytes) >= 1 || (quota.bytes() >= 0 && state.dbSize() + bytes >= quota.bytes());
+    }
+
+    private long consumerBytes() {
+        return Math.min(heap.capacity(), quota.bytes() < 0 ? Long.MAX_VALUE : quota.bytes()) / CONSUMER_SHARES;
     }
 
     /**
@@ -99,7 +154,7 @@ public final class SpaceAlarm {
      * may be disarmed too early.
      */
     public void follow() {
-        if (storageFull.getAsBoolean()) {
+        if (isStorageFull()) {
             raise();
         }
     }
@@ -125,10 +180,11 @@ public final class SpaceAlarm {
         }
         if (!logged.getAndSet(true)) {
             LOG.warn(
-                    "raising alarm NOSPACE dbSize={} quota={} storageFull={}",
+                    "raising alarm NOSPACE: {} dbSize={} quota={} storageFull={}",
+                    ADVICE,
                     state.dbSize(),
                     quota.bytes(),
-                    storageFull.getAsBoolean());
+                    isStorageFull());
         }
         AlarmRequest alarm = AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)

@@ -40,6 +40,11 @@ public final class HeapSpaceGuard {
         return full;
     }
 
+    /** The heap that the engine may use; unlimited for an engine on disk. */
+    public long capacity() {
+        return engine instanceof MemoryEngine ? maxBytes : Long.MAX_VALUE;
+    }
+
     /** The fraction of the engine's heap that is used after a write of this size; 0 for an engine on disk. */
     public double level(long writeBytes) {
         return engine instanceof MemoryEngine memory ? (double) (memory.heapBytes() + writeBytes) / maxBytes : 0;

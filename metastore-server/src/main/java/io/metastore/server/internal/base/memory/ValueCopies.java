@@ -2,6 +2,7 @@ package io.metastore.server.internal.base.memory;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
+import io.metastore.api.Reserved;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
@@ -158,6 +159,7 @@ public final class ValueCopies {
     }
 
     private static long copiedBy(PutRequest put, ToLongFunction<ByteString> size) {
-        return put.getIgnoreValue() ? size.applyAsLong(put.getKey()) : 0;
+        // A marker's value is tiny, and each transaction of the Java client may copy one.
+        return put.getIgnoreValue() && !Reserved.isMarker(put.getKey()) ? size.applyAsLong(put.getKey()) : 0;
     }
 }

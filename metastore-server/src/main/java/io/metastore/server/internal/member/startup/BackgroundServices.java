@@ -67,7 +67,8 @@ record BackgroundServices(
             Replica replica,
             Seat seat,
             ExpiryQueue expiry,
-            BooleanSupplier storageFull,
+            BooleanSupplier diskFull,
+            HeapSpaceGuard heap,
             MemberThreads threads,
             Metrics metrics,
             Closer closer) {
@@ -107,7 +108,7 @@ record BackgroundServices(
                 priority,
                 keeper,
                 leases,
-                new SpaceAlarm(state, replica.quota(), proposer::submit, storageFull, replica.memberId()),
+                new SpaceAlarm(state, replica.quota(), proposer::submit, diskFull, heap, replica.memberId()),
                 limits);
     }
 

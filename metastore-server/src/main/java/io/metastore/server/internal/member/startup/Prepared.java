@@ -72,7 +72,8 @@ final class Prepared {
                 replica,
                 cluster.seat(),
                 opened.expiry(),
-                () -> disk.isFull() || heap.isFull() || opened.engine().isFull(),
+                () -> disk.isFull() || opened.engine().isFull(),
+                heap,
                 threads,
                 instrumentation.metrics(),
                 closer);

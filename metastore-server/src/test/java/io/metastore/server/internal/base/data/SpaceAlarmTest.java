@@ -8,6 +8,8 @@ import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.server.internal.base.memory.HeapSpaceGuard;
+import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
@@ -32,7 +34,13 @@ class SpaceAlarmTest {
     private final List<Command> commands = new ArrayList<>();
     private final AtomicBoolean diskFull = new AtomicBoolean();
     /** The quota is one byte, so every put exceeds it. */
-    private final SpaceAlarm alarm = new SpaceAlarm(state, state.quota(1), this::submit, diskFull::get, SELF);
+    private final SpaceAlarm alarm = new SpaceAlarm(
+            state,
+            state.quota(1),
+            this::submit,
+            diskFull::get,
+            new HeapSpaceGuard(engine, new MemoryBudget(1 << 20, 1 << 20, 1 << 20)),
+            SELF);
 
     @AfterEach
     void close() {

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.EtcdError;
+import io.metastore.api.Reserved;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
@@ -338,8 +339,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     /**
-     * Without the root role, listing leases takes permission on the keys of every one of them. Leases without keys are hidden,
-     * because any user who knows the ID of such a lease can revoke it.
+     * Without the root role, listing leases takes permission on the keys of every one of them. Leases without keys, or with only
+     * markers, are hidden, because a user who knows the ID of such a lease can revoke it.
      *
      * @param hidden receives their positions in the list
      */
@@ -347,6 +348,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         for (int i = 0; i < ids.size(); i++) {
             boolean hasKeys = false;
             for (Key key : parts.lessor.scanKeys(ids.get(i))) {
+                if (Reserved.isMarker(com.google.protobuf.ByteString.copyFrom(key.bytes()))) {
+                    continue;
+                }
                 hasKeys = true;
                 EtcdError refusal = permit.refusalToRead(KeyRange.ofKey(key));
                 if (refusal != null) {

@@ -1,0 +1,50 @@
+package io.metastore.embedded.internal.transactions;
+
+import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.Txn;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Marks the threads that are running a transaction's function. A write of their own would be repeated after each conflict. */
+public final class FunctionScope {
+    private static final ThreadLocal<Boolean> INSIDE = new ThreadLocal<>();
+
+    private FunctionScope() {}
+
+    /** Rejects a call that commits on its own, and names the one that joins the transaction. */
+    public static void requireOutside(String call, String replacement) {
+        if (INSIDE.get() != null) {
+            throw new IllegalStateException(
+                    call + " would commit on its own, in every run of the transaction's function: call " + replacement
+                            + " instead");
+        }
+    }
+
+    /** Rejects a {@link Txn} that can write. */
+    public static void requireOutside(Txn txn) {
+        if (INSIDE.get() != null
+                && Stream.concat(txn.onSuccess().stream(), txn.onFailure().stream())
+                        .anyMatch(op -> op.kind() != Op.Kind.GET)) {
+            requireOutside("commit", "tx.require and tx.apply");
+        }
+    }
+
+    static <T extends @Nullable Object> T run(boolean inside, Supplier<T> code) {
+        boolean before = INSIDE.get() != null;
+        set(inside);
+        try {
+            return code.get();
+        } finally {
+            set(before);
+        }
+    }
+
+    private static void set(boolean inside) {
+        if (inside) {
+            INSIDE.set(true);
+        } else {
+            INSIDE.remove();
+        }
+    }
+}

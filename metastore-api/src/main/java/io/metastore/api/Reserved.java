@@ -21,6 +21,9 @@ public final class Reserved {
     /** Ends a marker's value if its transaction adds a job, and so must leave space for the consumers. */
     public static final ByteString ADDS_JOB = ByteString.copyFromUtf8("+");
 
+    /** A filter of a watch, which etcd ignores. MetaStore then omits values that are larger than a record. */
+    public static final int OMIT_LARGE_VALUES = 1001;
+
     private static final int MARKER_SECRET_BYTES = 16;
     private static final long LEASE_TAG = 0x6d73;
     private static final int LEASE_SECRET_BITS = 48;

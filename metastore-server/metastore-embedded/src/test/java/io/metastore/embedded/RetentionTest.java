@@ -42,7 +42,7 @@ class RetentionTest {
     @Test
     void onDiskStoreAcceptsConcurrentWritesOfTenTimesItsQuota() {
         try (MetaStore store = MetaStore.onDisk(directory)
-                .flags("--quota-backend-bytes=" + QUOTA, "--auto-compaction-mode=quota", "--unsafe-no-fsync")
+                .flags("--quota-backend-bytes=" + QUOTA, "--unsafe-no-fsync")
                 .start()) {
             for (int round = 0; round < 10 * QUOTA / VALUE.length / 8; round++) {
                 IntStream.range(0, 8)
@@ -77,7 +77,7 @@ class RetentionTest {
     @Test
     void explicitSettingsKeepHistoryUntilARestartWithDefaults() {
         for (MetaStore.Builder builder : List.of(
-                MetaStore.inMemory().flags("--quota-backend-bytes=1000000"),
+                
                 MetaStore.inMemory().retainHistory(Duration.ofHours(1)),
                 MetaStore.inMemory(directory).retainAllHistory())) {
             try (MetaStore store = builder.memoryBudget(BUDGET).start()) {

@@ -15,10 +15,10 @@ public final class Reserve {
     private Reserve() {}
 
     /**
- * Whether the command grants a reserved lease, or is a transaction that writes only small values and names a reserved lease or a marker
- * no later than in its first put.
- */
-public static boolean covers(Command command) {
+     * Whether the command grants a reserved lease, or is a transaction that writes only small values and names a reserved lease or a marker
+     * no later than in its first put.
+     */
+    public static boolean covers(Command command) {
         if (command instanceof Command.Asked asked) {
             return covers(asked.command());
         }
@@ -37,7 +37,8 @@ public static boolean covers(Command command) {
         boolean named = namedByCompare;
         for (RequestOp op : ops) {
             if (op.hasRequestPut()) {
-                named |= Reserved.isLease(op.getRequestPut().getLease()) || Reserved.isMarker(op.getRequestPut().getKey());
+                named |= Reserved.isLease(op.getRequestPut().getLease())
+                        || Reserved.isMarker(op.getRequestPut().getKey());
                 if (!named || !isSmall(op.getRequestPut())) {
                     return false;
                 }

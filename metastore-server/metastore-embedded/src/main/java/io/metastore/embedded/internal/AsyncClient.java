@@ -44,7 +44,11 @@ final class AsyncClient implements AsyncMetaStoreClient {
         return rpc.runtime();
     }
 
-    private <T> CompletableFuture<T> deliver(CompletableFuture<? extends T> request) {
+    Session session() {
+        return session;
+    }
+
+    <T> CompletableFuture<T> deliver(CompletableFuture<? extends T> request) {
         return Futures.deliver(request, rpc.runtime()::runCallback);
     }
 

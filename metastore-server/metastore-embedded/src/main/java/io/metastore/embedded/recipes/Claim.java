@@ -8,7 +8,10 @@ import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
+import io.metastore.embedded.internal.transactions.FunctionScope;
+import io.metastore.embedded.internal.transactions.Transactions;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
@@ -17,50 +20,53 @@ import java.util.function.Consumer;
  * to live, and another consumer then gets the job. Thread-safe.
  */
 public final class Claim implements AutoCloseable {
-    private final MetaStoreClient client;
+    final QueueView.Job job;
+    final Lease lease;
+    private final Claims claims;
     private final QueueKeys keys;
-    private final KeyValue job;
-    private final Lease lease;
-    private final long revision;
-    private final Consumer<Claim> onReturned;
+    private final KeyValue entry;
     private final AtomicBoolean open = new AtomicBoolean(true);
+    private volatile boolean completionTried;
 
-    Claim(
-            MetaStoreClient client,
-            QueueKeys keys,
-            KeyValue job,
-            Lease lease,
-            long revision,
-            Consumer<Claim> onReturned) {
-        this.client = client;
-        this.keys = keys;
+    Claim(Claims claims, QueueView.Job job, KeyValue entry, Lease lease) {
+        this.claims = claims;
+        this.keys = claims.keys;
         this.job = job;
+        this.entry = entry;
         this.lease = lease;
-        this.revision = revision;
-        this.onReturned = onReturned;
     }
 
     /** Returns the job's ID. */
     public String id() {
-        return job.key().substring(keys.job("").length());
+        return job.id();
     }
 
     public String value() {
-        return job.value();
+        return entry.value();
     }
 
     public byte[] valueBytes() {
-        return job.valueBytes();
+        return entry.valueBytes();
+    }
+
+    /** Returns 1 for the job's first claim. The store counts claims, so those of a process that crashed count too. */
+    public int attempt() {
+        return job.attempts();
+    }
+
+    /** Reads why a job of {@link WorkQueue#deadLetters} has failed. Empty for other jobs. */
+    public Optional<String> error() {
+        return claims.client.get(keys.error(id())).map(KeyValue::value);
     }
 
     /** Returns a condition that is true only while this claim is held. */
     public Condition guard() {
-        return Condition.createdAt(keys.claim(id()), revision);
+        return Condition.modifiedAt(keys.claim(id()), job.claimRevision());
     }
 
     /** Returns a number that is greater for each later claim of this job, so that other systems can reject an earlier one. */
     public long fencingToken() {
-        return revision;
+        return job.claimRevision();
     }
 
     /** Returns false once the claim is completed or closed, or its lease may have expired. Sends no request. */
@@ -76,18 +82,26 @@ public final class Claim implements AutoCloseable {
     /**
      * Deletes the job and applies the function's writes in one {@linkplain MetaStoreClient#transact transaction}.
      *
-     * @return false if nothing was written, because the claim is lost or the function has required a false condition
+     * @return false if nothing was written, because the claim is lost, another client has deleted or replaced the job, or the function has required a false condition
      */
     public boolean complete(Consumer<Transaction> function) {
+        FunctionScope.requireOutside("Claim.complete", "job.complete(tx -> ...) around the other writes");
         if (!open.get()) {
             return false;
         }
+        completionTried = true;
         try {
-            client.transact(tx -> {
+            claims.client.transact(tx -> {
                 tx.require(guard());
+                tx.require(Condition.modifiedAt(keys.job(id()), job.revision()));
                 tx.delete(keys.job(id()));
                 tx.delete(keys.claim(id()));
+                tx.delete(keys.state(id()));
+                if (keys.holdsDeadLetters()) {
+                    tx.delete(keys.error(id()));
+                }
                 function.accept(tx);
+                Transactions.markCompletesJob(tx);
                 return true;
             });
         } catch (RejectedException rejected) {
@@ -96,15 +110,29 @@ public final class Claim implements AutoCloseable {
             }
             return false;
         }
-        open.set(false);
+        if (open.compareAndSet(true, false)) {
+            claims.onCompleted(this);
+        }
         return true;
     }
 
-    /** Returns the job to its place in the queue, unless it is completed. Does not block. */
+    /** Whether the application has called {@code complete}, with any result. */
+    boolean wasCompletionTried() {
+        return completionTried;
+    }
+
+    boolean isOpen() {
+        return open.get();
+    }
+
+    /**
+     * Unless the job is completed, counts its attempt as failed and returns it to the end of the queue. It is due again after a delay
+     * that grows with each attempt, from 0.1 seconds to 10 minutes. Blocks only for the last claim of a closed queue, to revoke its lease.
+     */
     @Override
     public void close() {
         if (open.compareAndSet(true, false)) {
-            onReturned.accept(this);
+            claims.onFailed(this);
         }
     }
 }

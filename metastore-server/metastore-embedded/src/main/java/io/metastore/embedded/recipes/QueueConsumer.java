@@ -1,21 +1,17 @@
 package io.metastore.embedded.recipes;
 
+import com.google.common.collect.Comparators;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
-import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
-import io.metastore.embedded.client.Lease;
 import io.metastore.embedded.client.Lock;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
-import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
-import io.metastore.embedded.client.Txn;
-import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
+import io.metastore.embedded.internal.QueueCalls;
 import io.metastore.embedded.internal.calls.Futures;
-import io.metastore.embedded.recipes.QueueView.Entry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +23,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  * and only its holder claims. So a new job causes one request, however many processes are idle.
  */
 final class QueueConsumer extends Recipe {
-    /** Each job takes two conditions and two operations, of 128 by default. */
-    private static final int MAX_BATCH = 32;
+    /** Bounds how late a delayed job is after the clock has changed. */
+    private static final long MAX_SLEEP_MILLIS = 1000;
+
     /** If jobs stay free for this long, the lock's holder may be dead, and the other consumers stop waiting for it. */
     private static final Duration HOLDER_GRACE = Duration.ofSeconds(1);
     /** How long a poll outlasts its wait while the consumer loads the queue or claims a job. */
@@ -44,30 +42,22 @@ final class QueueConsumer extends Recipe {
     private static final Duration POLL_STEP = Duration.ofMillis(10);
     private static final Set<Reason> TRANSIENT = Set.of(Reason.UNAVAILABLE, Reason.COMPACTED, Reason.LEASE_NOT_FOUND);
 
-    private final MetaStoreClient client;
+    final QueueView view;
+    final Claims claims;
     private final AsyncMetaStoreClient async;
     private final QueueKeys keys;
-    private final Duration ttl;
-    private final QueueView view;
     private final Queue<CompletableFuture<Claim>> workers = new ConcurrentLinkedQueue<>();
-
     private volatile CompletableFuture<Boolean> changed = new CompletableFuture<>();
-    private volatile @Nullable Lease lease;
     private volatile @Nullable CompletableFuture<Lock> turn;
     private volatile boolean claiming;
-    private volatile boolean timerSet;
     private volatile boolean stopped;
 
-    // Confined to the recipe's thread.
-    private int batchSize = MAX_BATCH;
-
-    QueueConsumer(MetaStoreClient client, QueueKeys keys, Duration ttl) {
+    QueueConsumer(MetaStoreClient client, QueueKeys keys, Duration ttl, LongAdder failures) {
         super(client, keys.prefix());
-        this.client = client;
         this.async = client.withLockTtl(ttl).async();
         this.keys = keys;
-        this.ttl = ttl;
         this.view = new QueueView(keys);
+        this.claims = new Claims(client, keys, view, ttl, failures);
     }
 
     /** Waits for a job; without a limit if {@code wait} is null. */
@@ -88,7 +78,7 @@ final class QueueConsumer extends Recipe {
             // Futures.await adds the caller's stack.
         } catch (InterruptedException interrupted) {
             if (!withdraw(worker)) {
-                var unused = worker.thenAccept(Claim::close);
+                var unused = worker.thenAccept(claims::onUnwanted);
             }
             throw interrupted;
         }
@@ -137,13 +127,15 @@ final class QueueConsumer extends Recipe {
             long revision = scan(async, Query.prefix(keys.prefix()).keysOnly(), listing::add);
             // A listing without values also lacks the leases.
             scan(async, Query.prefix(keys.claim("")).atRevision(revision), listing::add);
-            view.reset(listing);
+            scan(async, Query.prefix(keys.state("")).atRevision(revision), listing::add);
+            view.reset(listing, revision);
+            claims.markRunning();
             listing.clear();
-            try (Watch watch = await(async.watchPrefixRevisions(keys.prefix(), revision + 1, this::apply))) {
+            try (Watch watch = await(new QueueCalls(async).watchRecords(keys.prefix(), revision + 1, this::apply))) {
                 CompletableFuture<Void> closed = watch.whenClosed();
                 var unused = closed.whenComplete((done, failure) -> wake());
                 markReady();
-                while (!isClosing()) {
+                while (!isClosing() && !view.isAmbiguous()) {
                     CompletableFuture<Boolean> signal = new CompletableFuture<>();
                     changed = signal;
                     if (closed.isDone()) {
@@ -151,7 +143,7 @@ final class QueueConsumer extends Recipe {
                         return;
                     }
                     if (!dispatch()) {
-                        await(signal);
+                        awaitAtMost(signal, sleepTime());
                     }
                 }
             }
@@ -164,29 +156,25 @@ final class QueueConsumer extends Recipe {
     }
 
     private void apply(List<WatchEvent> events) {
-        synchronized (view) { // a completed job must not look free between the deletions of its claim and its key
-            events.forEach(event ->
-                    view.apply(event.key(), event.revision(), event.current().orElse(null)));
-        }
+        view.apply(events);
         wake();
     }
 
-    /** Returns false if there is nothing to do until the queue or the waiting workers change. */
+    /** Returns false if there is nothing to do until the queue or the waiting workers change, or some time has passed. */
     private boolean dispatch() {
-        for (Entry claim : view.takeAbandoned()) {
-            String key = keys.claim(claim.id());
-            await(async.commit(
-                    Txn.when(Condition.createdAt(key, claim.revision())).then(Op.delete(key))));
-        }
-        int demand = workers.size();
-        if (demand == 0) {
-            if (view.idleConsumers() > 1) {
-                leaveLine();
+        claims.cleanUp();
+        int ready = view.readyCount();
+        if (workers.isEmpty()) {
+            // An idle holder stays, so that a loop of polls writes nothing.
+            if (ready > 0) {
+                yieldTurn();
             }
             return false;
         }
-        List<Entry> jobs = view.oldestFree(Math.min(demand, batchSize));
-        if (!jobs.isEmpty() && mayClaim() && claim(jobs)) {
+        if (ready > 0 && mayClaim(ready) && claim()) {
+            if (workers.isEmpty()) {
+                yieldTurn();
+            }
             return true;
         }
         if (turn == null) {
@@ -197,29 +185,31 @@ final class QueueConsumer extends Recipe {
         return false;
     }
 
-    private boolean mayClaim() {
+    /** Until the next delayed job is due, or the holder's grace has passed. */
+    private Duration sleepTime() {
+        Duration untilDue = Duration.ofMillis(Math.min(view.millisUntilDue(), MAX_SLEEP_MILLIS));
+        Duration grace = HOLDER_GRACE.minusNanos(view.backlogNanos());
+        return grace.isNegative() ? untilDue : Comparators.min(untilDue, grace);
+    }
+
+    private boolean mayClaim(int ready) {
         CompletableFuture<Lock> place = turn;
-        if (place == null) {
-            return true;
+        if (place != null
+                && place.isDone()
+                && (place.isCompletedExceptionally() || !place.join().isHeld())) {
+            leaveLine();
         }
-        if (place.isDone()) {
-            if (place.isCompletedExceptionally() || !place.join().isHeld()) {
-                leaveLine();
-            }
-            return true;
+        return place == null
+                || place.isDone()
+                || ready >= view.idleConsumers()
+                || view.backlogNanos() > HOLDER_GRACE.toNanos();
+    }
+
+    private void yieldTurn() {
+        CompletableFuture<Lock> place = turn;
+        if (place != null && place.isDone() && view.idleConsumers() > 1) {
+            leaveLine();
         }
-        Duration left = HOLDER_GRACE.minusNanos(view.backlogNanos());
-        if (left.isNegative() || view.idleConsumers() == 0) {
-            return true;
-        }
-        if (!timerSet) {
-            timerSet = true;
-            callbacks.executeAfter(left, () -> {
-                timerSet = false;
-                wake();
-            });
-        }
-        return false;
     }
 
     private void leaveLine() {
@@ -230,61 +220,25 @@ final class QueueConsumer extends Recipe {
         }
     }
 
-    /** Returns false if another consumer has claimed one of the jobs. Its claim then arrives through the watch. */
-    private boolean claim(List<Entry> jobs) {
+    /** Returns false if other consumers were faster. Their claims then arrive through the watch. */
+    private boolean claim() {
         claiming = true;
         try {
-            Lease current = liveLease();
-            List<Condition> free = new ArrayList<>();
-            List<Op> operations = new ArrayList<>();
-            for (Entry job : jobs) {
-                free.add(Condition.modifiedAt(keys.job(job.id()), job.revision()));
-                free.add(Condition.absent(keys.claim(job.id())));
-                operations.add(Op.put(keys.claim(job.id()), "", current));
-                operations.add(Op.get(keys.job(job.id())));
-            }
-            TxnResult result = await(async.commit(new Txn(free, operations, List.of())));
-            if (result.succeeded()) {
-                jobs.forEach(job -> handOver(result.get(keys.job(job.id())).orElseThrow(), current, result.revision()));
-            }
-            return result.succeeded();
-        } catch (RejectedException rejected) {
-            if (rejected.reason() == Reason.INVALID_REQUEST && jobs.size() > 1) {
-                batchSize = jobs.size() / 2; // the values are large, or the cluster allows fewer operations
-                return true;
-            }
-            if (rejected.reason() == Reason.LEASE_NOT_FOUND) {
-                closeLease();
-            }
-            throw rejected;
+            List<Claim> won = claims.claim(workers.size(), this);
+            won.forEach(this::handOver);
+            return !won.isEmpty();
         } finally {
             claiming = false;
         }
     }
 
-    private void handOver(KeyValue job, Lease current, long revision) {
-        Claim claim = new Claim(client, keys, job, current, revision, returned -> {
-            view.onReturned(new Entry(returned.id(), revision));
-            wake();
-        });
-        view.onClaimed(new Entry(claim.id(), revision));
+    private void handOver(Claim claim) {
         for (CompletableFuture<Claim> worker = workers.poll(); worker != null; worker = workers.poll()) {
             if (worker.complete(claim)) {
                 return;
             }
         }
-        claim.close();
-    }
-
-    /** A lost lease is left to expire, because workers may still complete its claims. */
-    private Lease liveLease() {
-        Lease current = lease;
-        if (current == null || !current.isAlive()) {
-            current = await(async.grantLease(ttl)).keepAlive();
-            lease = current;
-            view.setLease(current.id());
-        }
-        return current;
+        claims.onUnwanted(claim);
     }
 
     private void failWorkers(RejectedException cause) {
@@ -297,13 +251,6 @@ final class QueueConsumer extends Recipe {
         return new RejectedException(Reason.CLOSED, "the queue or its client is closed");
     }
 
-    private void closeLease() {
-        Lease current = lease;
-        if (current != null) {
-            current.close();
-        }
-    }
-
     @Override
     void release() {
         stopped = true;
@@ -312,6 +259,6 @@ final class QueueConsumer extends Recipe {
         if (place != null && !place.cancel(false)) {
             var unused = place.thenAccept(Lock::close);
         }
-        closeLease();
+        claims.stop();
     }
 }

@@ -1,16 +1,38 @@
 package io.metastore.embedded.recipes;
 
-/** The keys of a {@link WorkQueue}: each job, the claim of a job with its consumer's lease, and the lock at which idle consumers wait. */
+/** The keys of a {@link WorkQueue}. */
 record QueueKeys(String prefix) {
+    private static final String DEAD = "dead/";
+
     String job(String id) {
         return prefix + "jobs/" + id;
     }
 
+    /** Has its consumer's lease. */
     String claim(String id) {
         return prefix + "claims/" + id;
     }
 
+    /** Holds a {@link JobState}, which counts only if the job was not written after it. It sorts after the job, so a mirror keeps that order. */
+    String state(String id) {
+        return prefix + "state/" + id;
+    }
+
+    /** The lock at which idle consumers wait. */
     String line() {
         return prefix + "idle";
+    }
+
+    QueueKeys deadLetters() {
+        return new QueueKeys(prefix + DEAD);
+    }
+
+    boolean holdsDeadLetters() {
+        return prefix.endsWith(DEAD);
+    }
+
+    /** Only a dead letter has this key. */
+    String error(String id) {
+        return prefix + "errors/" + id;
     }
 }

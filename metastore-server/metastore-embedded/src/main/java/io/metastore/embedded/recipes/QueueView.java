@@ -1,6 +1,10 @@
 package io.metastore.embedded.recipes;
 
+import static java.util.Objects.requireNonNull;
+
 import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.WatchEvent;
+import io.metastore.embedded.internal.keys.StoredKeyValue;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -8,29 +12,71 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** One consumer's copy of a queue's keys, without the values, and the claims that its workers hold. Thread-safe. */
+/** One consumer's copy of a queue's keys, without the values of the jobs. Thread-safe. */
 final class QueueView {
-    /** A job or a claim, with the revision of its last put. A job that adds its own ID again thus goes to the end. */
-    record Entry(String id, long revision) {}
+    private static final Logger LOG = LoggerFactory.getLogger(QueueView.class);
+
+    /** A free job, with the revisions of its keys, or 0 for an absent key. */
+    record Job(String id, long revision, long stateRevision, long claimRevision, int attempts) {}
+
+    /** The keys of one ID. It must not change while it is in a sorted set. */
+    private static final class Slot {
+        final String id;
+        long jobRevision;
+        long seenMillis;
+        long stateRevision;
+        JobState storedState = JobState.NEW;
+        long claimRevision;
+
+        /** A claim without a lease, as make-mirror copies it, has no holder. */
+        long claimLease;
+
+        /** The last claim that a worker of this consumer has received. */
+        long receivedRevision;
+
+        Slot(String id) {
+            this.id = id;
+        }
+
+        JobState state() {
+            return stateRevision >= jobRevision ? storedState : JobState.NEW;
+        }
+
+        /** A job goes to the end whenever it is added again, claimed or returned. */
+        long place() {
+            return Math.max(jobRevision, stateRevision);
+        }
+
+        Job job() {
+            return new Job(id, jobRevision, stateRevision, claimRevision, state().attempts());
+        }
+    }
 
     private final QueueKeys keys;
-    private final Map<String, Entry> jobs = new HashMap<>();
-    private final Set<String> claimed = new HashSet<>();
-    private final NavigableSet<Entry> free =
-            new TreeSet<>(Comparator.comparingLong(Entry::revision).thenComparing(Entry::id));
+    private final Map<String, Slot> slots = new HashMap<>();
+    private final NavigableSet<Slot> ready =
+            new TreeSet<>(Comparator.comparingLong(Slot::place).thenComparing(slot -> slot.id));
+    private final NavigableSet<Slot> delayed =
+            new TreeSet<>(Comparator.comparingLong((Slot slot) -> slot.state().notBeforeMillis())
+                    .thenComparing(slot -> slot.id));
     private final Set<String> idleConsumers = new HashSet<>();
+    private final Set<String> deadLetters = new HashSet<>();
 
-    /** The claims that were passed to workers. Each stays until it is returned, or the watch reports its deletion. */
-    private final Map<String, Entry> held = new HashMap<>();
-    /** Claims with this consumer's lease, which may have no holder. */
-    private final List<Entry> unchecked = new ArrayList<>();
+    /** The IDs that may have a claim that no worker has received, or a state without a job. */
+    private final Set<String> unchecked = new HashSet<>();
 
+    private long revision;
     private long leaseId;
-    private long freeSinceNanos;
+    private long readySinceNanos;
+    private boolean ambiguous;
 
     QueueView(QueueKeys keys) {
         this.keys = keys;
@@ -41,94 +87,182 @@ final class QueueView {
     }
 
     /** Replaces the copy by a listing. */
-    synchronized void reset(List<KeyValue> listing) {
-        jobs.clear();
-        claimed.clear();
-        free.clear();
+    synchronized void reset(List<KeyValue> listing, long listedRevision) {
+        Map<String, Slot> before = new HashMap<>(slots);
+        slots.clear();
+        ready.clear();
+        delayed.clear();
         idleConsumers.clear();
-        listing.forEach(entry -> apply(entry.key(), entry.modRevision(), entry));
-        List.copyOf(held.keySet()).stream().filter(id -> !claimed.contains(id)).forEach(id -> {
-            held.remove(id);
-            refresh(id);
+        deadLetters.clear();
+        listing.forEach(entry -> apply(entry.key(), entry));
+        slots.forEach((id, slot) -> {
+            Slot known = before.getOrDefault(id, slot);
+            slot.seenMillis = known.jobRevision == slot.jobRevision ? known.seenMillis : slot.seenMillis;
         });
+        revision = listedRevision;
+        ambiguous = false;
+    }
+
+    /** Takes a whole revision, because a completed job must not look free between the deletions of its keys. */
+    synchronized void apply(List<WatchEvent> events) {
+        for (WatchEvent event : events) {
+            apply(event.key(), event.current().orElse(null));
+            revision = event.revision();
+        }
     }
 
     /** Applies a put, or a deletion if {@code entry} is null. */
-    synchronized void apply(String key, long revision, @Nullable KeyValue entry) {
-        if (key.startsWith(keys.job(""))) {
-            String id = key.substring(keys.job("").length());
-            Entry before = entry == null ? jobs.remove(id) : jobs.put(id, new Entry(id, revision));
-            if (before != null) {
-                free.remove(before);
-            }
-            refresh(id);
-        } else if (key.startsWith(keys.claim(""))) {
-            applyClaim(key.substring(keys.claim("").length()), revision, entry);
-        } else if (key.startsWith(keys.line() + "/")) {
-            var unused = entry == null ? idleConsumers.remove(key) : idleConsumers.add(key);
-        }
-    }
-
-    private void applyClaim(String id, long revision, @Nullable KeyValue entry) {
-        if (entry == null) {
-            claimed.remove(id);
-            held.computeIfPresent(id, (same, claim) -> claim.revision() < revision ? null : claim);
-        } else {
-            claimed.add(id);
-            if (leaseId != 0 && entry.leaseId() == leaseId) {
-                unchecked.add(new Entry(id, entry.createRevision()));
-            }
-        }
-        refresh(id);
-    }
-
-    private void refresh(String id) {
-        Entry job = jobs.get(id);
-        if (job == null) {
+    private void apply(String key, @Nullable KeyValue entry) {
+        if (key.indexOf('\uFFFD') >= 0 && !isText(entry)) {
             return;
         }
-        if (claimed.contains(id) || held.containsKey(id)) {
-            free.remove(job);
-        } else if (free.add(job) && free.size() == 1) {
-            freeSinceNanos = System.nanoTime();
+        long written = entry == null ? 0 : entry.modRevision();
+        if (key.startsWith(keys.job(""))) {
+            update(key.substring(keys.job("").length()), slot -> {
+                slot.jobRevision = written;
+                slot.seenMillis = System.currentTimeMillis();
+            });
+        } else if (key.startsWith(keys.claim(""))) {
+            update(key.substring(keys.claim("").length()), slot -> {
+                slot.claimRevision = written;
+                slot.claimLease = entry == null ? 0 : entry.leaseId();
+            });
+        } else if (key.startsWith(keys.state(""))) {
+            update(key.substring(keys.state("").length()), slot -> {
+                slot.stateRevision = written;
+                slot.storedState = entry == null ? JobState.NEW : JobState.parse(entry.value());
+            });
+        } else if (key.startsWith(keys.line() + "/")) {
+            var unused = entry == null ? idleConsumers.remove(key) : idleConsumers.add(key);
+        } else if (key.startsWith(keys.deadLetters().job(""))) {
+            var unused = entry == null ? deadLetters.remove(key) : deadLetters.add(key);
         }
     }
 
-    synchronized List<Entry> oldestFree(int count) {
-        List<Entry> oldest = new ArrayList<>();
-        for (var each = free.iterator(); each.hasNext() && oldest.size() < count; ) {
-            oldest.add(each.next());
+    /** Decides about a key with a replacement character. A deletion does not say which bytes that stands for. */
+    private boolean isText(@Nullable KeyValue entry) {
+        if (entry == null) {
+            ambiguous = true;
+            return false;
+        }
+        Optional<String> name = StoredKeyValue.nameIfNotText(entry);
+        name.ifPresent(escaped -> LOG.warn("the work queue skips a key that is not UTF-8 key={}", escaped));
+        return name.isEmpty();
+    }
+
+    /** Whether the copy must be replaced by a listing. */
+    synchronized boolean isAmbiguous() {
+        return ambiguous;
+    }
+
+    private void update(String id, Consumer<Slot> change) {
+        Slot slot = slots.computeIfAbsent(id, Slot::new);
+        ready.remove(slot);
+        delayed.remove(slot);
+        change.accept(slot);
+        if (slot.jobRevision == 0 && slot.stateRevision == 0 && slot.claimRevision == 0) {
+            slots.remove(id);
+        } else if (isUnreceived(slot) || isOrphan(slot)) {
+            unchecked.add(id);
+        }
+        if (slot.jobRevision != 0 && slot.claimLease == 0) {
+            if (slot.state().notBeforeMillis() > System.currentTimeMillis()) {
+                delayed.add(slot);
+            } else {
+                markReady(slot);
+            }
+        }
+    }
+
+    private void markReady(Slot slot) {
+        if (ready.add(slot) && ready.size() == 1) {
+            readySinceNanos = System.nanoTime();
+        }
+    }
+
+    private boolean isUnreceived(Slot slot) {
+        return leaseId != 0 && slot.claimLease == leaseId && slot.claimRevision != slot.receivedRevision;
+    }
+
+    private static boolean isOrphan(Slot slot) {
+        return slot.jobRevision == 0 && slot.stateRevision != 0;
+    }
+
+    /** Records a claim that a worker receives, which the watch may report earlier or later. */
+    synchronized void onReceived(String id, long claimRevision, long claimLease) {
+        update(id, slot -> {
+            slot.receivedRevision = claimRevision;
+            if (claimRevision > revision) {
+                slot.claimRevision = claimRevision;
+                slot.claimLease = claimLease;
+            }
+        });
+    }
+
+    /**
+     * Passes on the claims of this consumer that no worker has received, because a response was lost or a proxy has repeated the
+     * request, and the states whose job another client has deleted. Call it only between claims.
+     */
+    synchronized void takeLeftovers(Consumer<Job> unreceived, Consumer<Job> orphaned) {
+        for (String id : unchecked) {
+            Slot slot = slots.get(id);
+            if (slot != null && isUnreceived(slot)) {
+                unreceived.accept(slot.job());
+            } else if (slot != null && isOrphan(slot)) {
+                orphaned.accept(slot.job());
+            }
+        }
+        unchecked.clear();
+    }
+
+    /** Counts the free jobs that are due. */
+    synchronized int readyCount() {
+        while (millisUntilDue() <= 0) {
+            markReady(requireNonNull(delayed.pollFirst()));
+        }
+        return ready.size();
+    }
+
+    synchronized long millisUntilDue() {
+        return delayed.isEmpty()
+                ? Long.MAX_VALUE
+                : delayed.first().state().notBeforeMillis() - System.currentTimeMillis();
+    }
+
+    synchronized List<Job> oldestReady(int count) {
+        List<Job> oldest = new ArrayList<>();
+        for (var each = ready.iterator(); each.hasNext() && oldest.size() < count; ) {
+            oldest.add(each.next().job());
         }
         return oldest;
     }
 
-    /** Returns for how long some job has been free without a break, or 0. */
+    /** Returns for how long some job has been ready without a break, or 0. */
     synchronized long backlogNanos() {
-        return free.isEmpty() ? 0 : System.nanoTime() - freeSinceNanos;
+        return readyCount() == 0 ? 0 : System.nanoTime() - readySinceNanos;
     }
 
     synchronized int idleConsumers() {
         return idleConsumers.size();
     }
 
-    synchronized void onClaimed(Entry claim) {
-        held.put(claim.id(), claim);
-        refresh(claim.id());
+    synchronized int deadLetterCount() {
+        return deadLetters.size();
     }
 
-    synchronized void onReturned(Entry claim) {
-        held.remove(claim.id(), claim);
-        unchecked.add(claim);
-        refresh(claim.id());
+    synchronized long jobCount() {
+        return slots.values().stream().filter(slot -> slot.jobRevision != 0).count();
     }
 
-    /** Takes the claims that no worker holds: those that were returned, and those whose response was lost. */
-    synchronized List<Entry> takeAbandoned() {
-        List<Entry> abandoned = unchecked.stream()
-                .filter(claim -> claimed.contains(claim.id()) && !claim.equals(held.get(claim.id())))
-                .distinct()
-                .toList();
-        unchecked.clear();
-        return abandoned;
+    /** The store records no times, so an age counts from when this consumer saw the job, or from the end of its initial delay. */
+    synchronized long oldestAgeMillis() {
+        long now = System.currentTimeMillis();
+        return now
+                - slots.values().stream()
+                        .filter(slot -> slot.jobRevision != 0)
+                        .mapToLong(slot -> Math.max(
+                                slot.seenMillis,
+                                slot.state().attempts() == 0 ? slot.state().notBeforeMillis() : 0))
+                        .reduce(now, Math::min);
     }
 }

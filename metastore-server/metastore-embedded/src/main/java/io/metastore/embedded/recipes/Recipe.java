@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe. A recipe calls its listener on one thread at a time, and logs the exceptions that it throws.
  */
 public abstract sealed class Recipe implements AutoCloseable
-        permits LeaderLatch, LeaderObserver, PrefixCache, QueueConsumer, Registration {
+        permits LeaderLatch, LeaderObserver, PeriodicTask, PrefixCache, QueueConsumer, Registration {
     private static final Logger LOG = LoggerFactory.getLogger(Recipe.class);
     private static final Set<Reason> MISCONFIGURED =
             Set.of(Reason.INVALID_REQUEST, Reason.UNAUTHENTICATED, Reason.PERMISSION_DENIED);
@@ -212,6 +212,14 @@ public abstract sealed class Recipe implements AutoCloseable
             return result.join();
         } catch (CompletionException failed) {
             throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
+        }
+    }
+
+    /** Returns early when the signal completes or the recipe is closed. */
+    final void awaitAtMost(CompletableFuture<?> signal, Duration limit) {
+        awaited = signal;
+        if (!isClosing()) {
+            Futures.awaitQuietly(signal, limit);
         }
     }
 

@@ -1,33 +1,50 @@
 package io.metastore.embedded.recipes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Query;
+import io.metastore.embedded.client.QueueFullException;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
+import io.metastore.embedded.internal.QueueCalls;
+import io.metastore.embedded.internal.transactions.FunctionScope;
+import io.metastore.embedded.internal.transactions.Transactions;
+import io.metastore.embedded.metrics.MetricsSink.Kind;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A durable queue of jobs, which consumers claim oldest first. A job stays in the store until its {@link Claim} completes it, and
  * returns to the queue if the claim is closed or its process dies. So a job can be started twice, but is completed once.
  *
- * <p>Thread-safe. Share one instance among a process's workers: it follows the queue with one watch, keeps the IDs of all jobs
- * in memory, and claims jobs for all waiting workers in one request. It starts that with the first {@link #take} or {@link #poll}.
+ * <p>Thread-safe. Share one instance in a process: it follows the queue with one watch, keeps the IDs of all jobs in memory, and
+ * claims jobs for all waiting workers in one request. It starts that with the first {@link #consume}, {@link #take} or {@link #poll}.
  */
 public final class WorkQueue implements AutoCloseable {
     private static final Duration DEFAULT_TTL = Duration.ofSeconds(10);
 
+    private static final int DEFAULT_ATTEMPTS = 10;
+
+    final QueueKeys keys;
+    final LongAdder failures = new LongAdder();
     private final MetaStoreClient client;
-    private final QueueKeys keys;
     private final Duration ttl;
 
+    /** Written under this. */
+    private volatile @Nullable QueueConsumer consumer;
+
     // Guarded by this.
-    private @Nullable QueueConsumer consumer;
+    private final List<Workers> pools = new ArrayList<>();
+    private List<Runnable> meters = List.of();
     private boolean closed;
 
     private WorkQueue(MetaStoreClient client, String prefix, Duration ttl) {
@@ -49,22 +66,38 @@ public final class WorkQueue implements AutoCloseable {
         return new WorkQueue(client, prefix, ttl);
     }
 
-    /** Adds a job exactly once, and returns its new ID. */
+    /**
+     * Adds a job exactly once, and returns its new ID.
+     *
+     * @throws QueueFullException if the store is nearly full
+     */
     public String add(String value) {
         return add(value.getBytes(UTF_8));
     }
 
     /** Like {@link #add(String)}. */
     public String add(byte[] value) {
+        return add(value, Duration.ZERO);
+    }
+
+    /** Adds a job that is due after a delay. Clocks that differ make it early or late by their difference. */
+    public String add(String value, Duration delay) {
+        return add(value.getBytes(UTF_8), delay);
+    }
+
+    /** Like {@link #add(String, Duration)}. */
+    public String add(byte[] value, Duration delay) {
+        FunctionScope.requireOutside("WorkQueue.add", "queue.add(tx, id, value)");
         String id = UUID.randomUUID().toString();
         return client.transact(tx -> {
-            tx.put(keys.job(id), value);
+            put(tx, id, value, delay);
             return id;
         });
     }
 
     /**
-     * Adds a job together with a transaction's other writes. The transaction must have this queue's namespace.
+     * Adds a job together with a transaction's other writes. The transaction must have this queue's namespace. It fails with
+     * {@link QueueFullException} if the store is nearly full, unless it completes a job.
      *
      * @return false if the queue has a job with this ID, which stays as it is
      */
@@ -74,22 +107,70 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Like {@link #add(Transaction, String, String)}. */
     public boolean add(Transaction tx, String id, byte[] value) {
+        return add(tx, id, value, Duration.ZERO);
+    }
+
+    /** Like {@link #add(Transaction, String, String)}, for a job that is due after a delay. */
+    public boolean add(Transaction tx, String id, String value, Duration delay) {
+        return add(tx, id, value.getBytes(UTF_8), delay);
+    }
+
+    /** Like {@link #add(Transaction, String, String, Duration)}. */
+    public boolean add(Transaction tx, String id, byte[] value, Duration delay) {
         if (tx.get(keys.job(id)).isPresent()) {
             return false;
         }
-        tx.put(keys.job(id), value);
+        put(tx, id, value, delay);
         return true;
     }
 
-    /** Counts the jobs that are not completed, including the claimed ones. */
+    private void put(Transaction tx, String id, byte[] value, Duration delay) {
+        tx.put(keys.job(id), value);
+        if (delay.compareTo(Duration.ZERO) > 0) {
+            tx.put(keys.state(id), JobState.delayedBy(delay).format());
+        }
+        Transactions.markAddsJob(tx);
+    }
+
+    /** Like {@link #consume(int, int, Workers.Handler)}, with 10 attempts, which take about 12 minutes. */
+    public Workers consume(int workers, Workers.Handler handler) {
+        return consume(workers, DEFAULT_ATTEMPTS, handler);
+    }
+
+    /**
+     * Runs jobs on new threads until they are closed. A job whose handler throws is {@linkplain Claim#close tried again later}. After its
+     * last attempt, it moves to the {@link #deadLetters}.
+     */
+    public synchronized Workers consume(int workers, int attempts, Workers.Handler handler) {
+        if (workers < 1 || attempts < 1) {
+            throw new IllegalArgumentException(
+                    "the numbers of workers and attempts must be positive: " + workers + " and " + attempts);
+        }
+        Workers started = new Workers(this, workers, attempts, requireNonNull(handler, "handler"));
+        var unused = consumer();
+        pools.add(started);
+        started.start();
+        return started;
+    }
+
+    synchronized void forget(Workers stopped) {
+        pools.remove(stopped);
+    }
+
+    /** Opens the queue of the jobs that have used up their attempts, at this prefix and {@code dead/}. The caller must close it. */
+    public WorkQueue deadLetters() {
+        return new WorkQueue(client, keys.deadLetters().prefix(), ttl);
+    }
+
+    /** Counts the jobs that are not completed, including the claimed and the delayed ones. */
     public long size() {
         return client.count(Query.prefix(keys.job("")));
     }
 
     /**
-     * Waits for a job, also through an outage.
+     * Waits for a job, also through an outage. Unlike {@link #consume}, this sets no limit to its attempts.
      *
-     * @throws RejectedException if the queue or its client is closed, the store is full, or the user lacks a permission
+     * @throws RejectedException if the queue or its client is closed, the store is too full for a claim, or the user lacks a permission
      */
     public Claim take() throws InterruptedException {
         return consumer().take(null).orElseThrow();
@@ -104,23 +185,68 @@ public final class WorkQueue implements AutoCloseable {
         if (closed) {
             throw new RejectedException(Reason.CLOSED, "the queue is closed");
         }
-        if (consumer == null || consumer.hasStopped()) {
-            consumer = new QueueConsumer(client, keys, ttl);
-            consumer.launch();
+        QueueConsumer current = consumer;
+        if (current == null) {
+            meters = addMeters();
         }
-        return consumer;
+        if (current == null || current.hasStopped()) {
+            current = new QueueConsumer(client, keys, ttl, failures);
+            consumer = current;
+            current.launch();
+        }
+        return current;
     }
 
-    /** Returns all claimed jobs to the queue, and fails the calls that wait for one. Idempotent. */
+    private List<Runnable> addMeters() {
+        return List.of(
+                addMeter(Kind.GAUGE, "jobs", "Jobs that are not completed.", known -> known.view.jobCount()),
+                addMeter(
+                        Kind.GAUGE,
+                        "oldest_job_seconds",
+                        "How long this consumer has known the oldest job that is due.",
+                        known -> known.view.oldestAgeMillis() / 1000.0),
+                addMeter(
+                        Kind.GAUGE,
+                        "running_jobs",
+                        "Jobs that this consumer is running.",
+                        known -> known.claims.runningCount()),
+                addMeter(
+                        Kind.COUNTER,
+                        "failures",
+                        "Attempts of this consumer that did not complete their job.",
+                        known -> failures.sum()),
+                addMeter(
+                        Kind.GAUGE,
+                        "dead_letters",
+                        "Jobs in the dead-letter queue.",
+                        known -> known.view.deadLetterCount()));
+    }
+
+    private Runnable addMeter(Kind kind, String name, String description, ToDoubleFunction<QueueConsumer> value) {
+        return new QueueCalls(client.async())
+                .addMeter(kind, "metastore_queue_" + name, description, keys.prefix(), () -> {
+                    QueueConsumer current = consumer;
+                    return current == null ? 0 : value.applyAsDouble(current);
+                });
+    }
+
+    /**
+     * Stops claiming jobs, fails the calls that wait for one, and {@linkplain Workers#close closes the workers} of {@link #consume}. A job
+     * from {@link #take} stays claimed until it is completed or closed, or the client is closed. Idempotent.
+     */
     @Override
     public void close() {
-        QueueConsumer running;
+        List<Workers> running;
         synchronized (this) {
             closed = true;
-            running = consumer;
+            running = List.copyOf(pools);
+            meters.forEach(Runnable::run);
         }
-        if (running != null) {
-            running.close();
+        running.forEach(Workers::stop);
+        QueueConsumer current = consumer;
+        if (current != null) {
+            current.close();
         }
+        running.forEach(Workers::close);
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.embedded.client;
 
+import io.metastore.embedded.Checks;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -34,7 +35,13 @@ final class AuthAdmin {
         return this;
     }
 
-    /** Adds another user with the role app. */
+    /** Lets the role app commit transactions on etcd. */
+void grantMarkers() throws IOException, InterruptedException {
+String prefix = "\u00f4\u008f\u00bf\u00bfmetastore";
+post("role/grant", "{'name':'app','perm':{'permType':'READWRITE','key':'%s','range_end':'%s'}}".formatted(Checks.base64(prefix + "/"), Checks.base64(prefix + "0")));
+}
+
+/** Adds another user with the role app. */
     AuthAdmin addAppUser(String name) throws IOException, InterruptedException {
         post("user/add", "{'name':'" + name + "','password':'" + PASSWORD + "'}");
         post("user/grant", "{'user':'" + name + "','role':'app'}");
@@ -42,15 +49,19 @@ final class AuthAdmin {
     }
 
     AuthAdmin logIn() throws IOException, InterruptedException {
-        token = null;
-        token = post("authenticate", "{'name':'root','password':'" + PASSWORD + "'}")
+return logIn("root");
+}
+
+AuthAdmin logIn(String user) throws IOException, InterruptedException {
+token = null;
+token = post("authenticate", "{'name':'" + user + "','password':'" + PASSWORD + "'}")
                 .replaceAll("(?s).*\"token\": ?\"([^\"]+).*", "$1");
         return this;
     }
 
     /** Posts JSON, written with single quotes. */
     String post(String route, String json) throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(endpoint.resolve("/v3/auth/" + route))
+        HttpRequest.Builder request = HttpRequest.newBuilder(endpoint.resolve("/v3/auth/").resolve(route))
                 .timeout(Duration.ofSeconds(30))
                 .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
         if (token != null) {

@@ -18,6 +18,10 @@ interface Backend {
 
     URI endpoint();
 
+default boolean isEtcd() {
+return false;
+}
+
     /** Kills the member and starts it again. */
     void restart() throws Exception;
 

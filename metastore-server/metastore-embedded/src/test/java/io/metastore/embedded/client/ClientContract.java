@@ -57,7 +57,14 @@ abstract class ClientContract {
     }
 
     @Nested
-    class Transactions extends TransactContract {
+class Queues extends QueueContract {
+Queues() {
+super(backend);
+}
+}
+
+@Nested
+class Transactions extends TransactContract {
         Transactions() {
             super(backend);
         }

@@ -64,7 +64,12 @@ class EtcdContractIT extends ClientContract {
         }
 
         @Override
-        public void restart() throws Exception {
+public boolean isEtcd() {
+return true;
+}
+
+@Override
+public void restart() throws Exception {
             process.destroyForcibly().waitFor();
             launch();
         }

@@ -115,7 +115,12 @@ enum Link {
             return member.endpoint();
         }
 
-        /** The read waits for the link. A write into a broken one would have an unknown outcome. */
+        @Override
+public boolean isEtcd() {
+return member.isEtcd();
+}
+
+/** The read waits for the link. A write into a broken one would have an unknown outcome. */
         @Override
         public void restart() throws Exception {
             member.restart();

@@ -48,7 +48,7 @@ class LostCommitTest {
             long next = tx.getLong("n") + 1;
             tx.put("n", next);
             if (runs.incrementAndGet() == 1) {
-                beforeFirstCommit.run();
+                Checks.elsewhere(beforeFirstCommit);
             }
             return next;
         });
@@ -59,7 +59,7 @@ class LostCommitTest {
     }
 
     private String markers(String route) throws Exception {
-        return Checks.post(endpoint, route, "{'key':'/w==','range_end':'AA=='}");
+        return Checks.post(endpoint, route, "{'key':'9A==','range_end':'AA=='}");
     }
 
     @ParameterizedTest

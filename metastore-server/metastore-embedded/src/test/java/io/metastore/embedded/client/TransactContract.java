@@ -1,5 +1,8 @@
 package io.metastore.embedded.client;
 
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,7 +46,7 @@ abstract class TransactContract {
         List<String> keys = client.transact(tx -> {
             long first = tx.getLong("a/1");
             if (sums.isEmpty()) {
-                client.commit(Txn.of(Op.put("a/1", "10"), Op.put("a/2", "20")));
+                Checks.elsewhere(() -> client.commit(Txn.of(Op.put("a/1", "10"), Op.put("a/2", "20"))));
             }
             sums.add(first + tx.getLong("a/2"));
             tx.put("a/3", sums.get(sums.size() - 1));
@@ -71,7 +74,7 @@ abstract class TransactContract {
         int left = client.transact(tx -> {
             tx.getPrefix("a/");
             tx.get("absent");
-            interference.remove(0).run();
+            Checks.elsewhere(interference.remove(0));
             tx.put("result", "");
             return interference.size();
         });
@@ -81,7 +84,7 @@ abstract class TransactContract {
         client.transact(tx -> {
             tx.get("a/1");
             if (attempts.incrementAndGet() == 1) {
-                client.compact(client.put("unrelated", ""));
+                Checks.elsewhere(() -> client.compact(client.put("unrelated", "")));
             }
             return tx.get("a/2");
         });
@@ -156,54 +159,99 @@ abstract class TransactContract {
     }
 
     @Test
-    void userWithOnePrefixSeesNoMarkerAndLeavesNone() throws Exception {
-        AuthAdmin admin = new AuthAdmin(backend.endpoint());
-        admin.post("user/add", "{'name':'team','password':'secret'}");
-        admin.post("role/add", "{'name':'team'}");
-        admin.post("user/grant", "{'user':'team','role':'team'}");
-        admin.post(
-                "role/grant",
-                "{'name':'team','perm':{'permType':'READWRITE','key':'dGVhbS0=','range_end':'dGVhbS4='}}");
-        admin.enable();
-        BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
-        try (RemoteClient root = MetaStore.remote(List.of(backend.endpoint()))
-                .credentials("root", "secret")
-                .connect()) {
-            try (RemoteClient team = MetaStore.remote(List.of(backend.endpoint()))
-                    .credentials("team", "secret")
-                    .connect()) {
-                team.watchPrefix("team-", events::add);
-                BlockingQueue<WatchEvent> wider = new LinkedBlockingQueue<>();
-                root.watchPrefix("t", wider::add);
-                assertThat(Counter.on(team, "team-a/count").add(2)).isEqualTo(2);
-                assertThat(Counter.on(team, "team-b").increment()).isEqualTo(1);
+void writeThatBypassesTheTransactionThrowsAndNamesTheRightCall() {
+WorkQueue queue = WorkQueue.on(client, "q/");
+Counter counter = Counter.on(client, "n");
+Map<String, Runnable> calls = Map.of(
+"queue.add(tx", () -> queue.add("job"),
+"counter.increment(tx)", counter::increment,
+"call tx.put", () -> client.async().put("k", "v"),
+"tx.delete", () -> client.delete("k"),
+"tx.apply", () -> client.putIfAbsent("k", "v"),
+"outer transaction", () -> client.transact(counter::increment));
 
-                assertThat(team.scan("team-")).extracting(KeyValue::key).containsExactly("team-a/count", "team-b");
-                assertThat(List.of(events.take().key(), events.take().key())).containsExactly("team-a/count", "team-b");
-                assertThat(root.count(Query.prefix("t"))).as("with the marker").isEqualTo(3);
-                assertThat(root.read(Query.prefix("t").inPagesOf(1))).hasSize(2);
-                assertThat(root.read(Query.prefix("t").oldest(1)))
-                        .extracting(KeyValue::key)
-                        .containsExactly("team-a/count");
-                assertThat(root.<Boolean>transact(tx -> {
-                            tx.put("count", tx.getPrefix("t").size());
-                            return true;
-                        }))
-                        .isTrue();
-                assertThat(List.of(wider.take().key(), wider.take().key())).containsExactly("team-a/count", "team-b");
-                assertRejected(
-                        Reason.PERMISSION_DENIED,
-                        () -> team.transact(tx -> {
-                            tx.put("other", "v");
-                            return true;
-                        }));
-                assertThat(Counter.on(team, "team-b").increment()).isEqualTo(2);
-            }
-            assertThat(root.count(Query.prefix("t"))).isEqualTo(2);
-        }
-    }
+calls.forEach((advice, call) -> assertThatThrownBy(() -> client.transact(tx -> {
+tx.get("k");
+call.run();
+return true;
+})).isInstanceOf(IllegalStateException.class).hasMessageContaining(advice));
 
-    @Test
+assertThat(client.scan("")).isEmpty();
+assertThat(client.<Long>transact(tx -> counter.get() + client.count(Query.prefix("q/")) + counter.add(tx, 5) + counter.increment(tx))).isEqualTo(11);
+assertThat(counter.increment()).isEqualTo(7);
+}
+
+@Test
+void prefixWithAKeyThatIsNotTextIsRejectedByName() throws Exception {
+Checks.putBytes(backend.endpoint(), "stock/\u0080");
+
+assertThatThrownBy(() -> client.transact(tx -> tx.getPrefix("stock/"))).isInstanceOf(RejectedException.class).hasMessageEndingWith("stock/\\200");
+assertThatThrownBy(() -> client.commit(Txn.of(Op.getPrefix("stock/"))).getPrefix("stock/")).hasMessageEndingWith("stock/\\200");
+}
+
+@Test
+void largestTransactionsCommit() {
+int written = client.transact(tx -> {
+tx.getPrefix("none/");
+IntStream.range(0, 127).forEach(i -> tx.put("k" + i, ""));
+return 127;
+});
+long found = client.transact(tx -> {
+tx.require(Condition.exists("k0"));
+long present = IntStream.range(0, 140).filter(i -> tx.get("k" + i).isPresent()).count();
+Checks.elsewhere(() -> client.put("unrelated", ""));
+return present;
+});
+
+assertThat(found).isEqualTo(written);
+}
+
+@Test
+void wholeStoreHasNoMarkersButTheBinaryKeysAfterThem() throws Exception {
+BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
+client.watchPrefix("", events::add);
+
+Counter.on(client, "n").increment();
+client.delete("n");
+assertThat(holds(Condition.absent("").forPrefix())).isTrue();
+Checks.putBytes(backend.endpoint(), "\u00fa");
+assertThat(holds(Condition.absent("").forPrefix())).isFalse();
+Counter.on(client, "n").increment();
+
+assertThat(client.count(Query.prefix(""))).isEqualTo(2);
+assertThat(client.scan("", 1)).extracting(entry -> entry.keyBytes()[0]).containsExactly((byte) 'n', (byte) 0xfa);
+assertThat(client.read(Query.prefix("").oldest(1))).extracting(entry -> entry.keyBytes()[0]).containsExactly((byte) 0xfa);
+assertThat(client.commit(Txn.of(Op.getPrefix(""))).reads().values().stream().flatMap(Optional::stream)).hasSize(2);
+assertThat(List.of(events.take().key(), events.take().key(), events.take().key(), events.take().key())).containsExactly("n", "n", "\uFFFD", "n");
+}
+
+@Test
+void userWithOnePrefixFindsNoMarkerThere() throws Exception {
+AuthAdmin admin = new AuthAdmin(backend.endpoint()).enable().logIn();
+try (RemoteClient app = MetaStore.remote(List.of(backend.endpoint())).credentials("app", AuthAdmin.PASSWORD).connect()) {
+Function<Transaction, Boolean> start = tx -> {
+tx.require(Condition.absent("a").forRangeTo("z"));
+tx.put("running/1", "me");
+return true;
+};
+if (backend.isEtcd()) {
+assertThatThrownBy(() -> app.transact(start)).hasMessageEndingWith("--prefix readwrite $'\\xf4\\x8f\\xbf\\xbfmetastore/'");
+admin.grantMarkers();
+}
+
+assertThat(app.transact(start)).isTrue();
+
+assertThat(app.count(Query.range("a", "z"))).isEqualTo(1);
+assertRejected(Reason.PERMISSION_DENIED, () -> Counter.on(app, "zz").increment());
+assertRejected(Reason.PERMISSION_DENIED, () -> app.transact(tx -> {
+tx.put("zz", "v");
+return true;
+}));
+assertThat(Counter.on(app, "count").increment()).isEqualTo(1);
+}
+}
+
+@Test
     void semaphoreAdmitsTheLowestNumberOfPermitsInOrder() throws Exception {
         Lock first = client.acquirePermit("pool", 2);
         Lock second = client.acquirePermit("pool", 2);
@@ -223,39 +271,5 @@ abstract class TransactContract {
         assertThat(fourth).isNotDone();
         first.close();
         assertThat(fourth.get().isHeld()).isTrue();
-    }
-
-    @Test
-    void jobReturnsToItsPlaceUntilAClaimCompletesIt() throws Exception {
-        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG);
-                WorkQueue other = WorkQueue.on(client, "q/", LONG)) {
-            assertThat(queue.poll(Duration.ZERO)).isEmpty();
-            String id = queue.add("first");
-            assertThat(client.<Boolean>transact(tx -> queue.add(tx, "0", "second")))
-                    .isTrue();
-            assertThat(client.<Boolean>transact(tx -> queue.add(tx, "0", "again")))
-                    .isFalse();
-
-            Claim crashed = queue.take();
-            assertThat(crashed.id()).isEqualTo(id);
-            other.poll(Duration.ZERO).orElseThrow().close();
-            Claim second = other.take();
-            assertThat(second.value()).isEqualTo("second");
-
-            long lease = client.get("q/claims/" + id).orElseThrow().leaseId();
-            Checks.post(backend.endpoint(), "lease/revoke", "{'ID':'" + lease + "'}");
-            Claim successor = other.take();
-            assertThat(successor.value()).isEqualTo("first");
-            assertThat(crashed.complete(Op.put("result", "stale"))).isFalse();
-            assertThat(successor.complete(Op.put("result", "fresh"))).isTrue();
-            assertThat(successor.complete(Op.put("result", "twice"))).isFalse();
-            assertThat(second.complete()).isTrue();
-
-            queue.add("third");
-            assertThat(queue.take().complete()).as("with a new lease").isTrue();
-            assertThat(queue.size()).isZero();
-        }
-        await(() -> client.count(Query.prefix("q/")) == 0);
-        assertThat(client.get("result").orElseThrow().value()).isEqualTo("fresh");
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.embedded.client;
 
+import io.metastore.embedded.MetaStore;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs transfers, a counter, a semaphore and a queue from two clients with limited permissions, while connections break and
- * members fail. No call may report an unknown outcome. Options: {@code -Dseed} and {@code -Dtransact.faults}.
+ * members fail. With relays, the second client also uses proxies that retry. No call may report an unknown outcome. Options: {@code -Dseed} and {@code -Dtransact.faults}.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class TransactFaultsIT {
@@ -82,11 +83,17 @@ class TransactFaultsIT {
     }
 
     private void runWithRelays(boolean etcd) throws Exception {
-        try (ModelCluster cluster = new ModelCluster(etcd)) {
-            new AuthAdmin(cluster.members().get(0).url).enable();
-            try (RemoteClient first = cluster.connect("app", true);
-                    RemoteClient second = cluster.connect("app", true)) {
-                AtomicInteger faults = new AtomicInteger();
+        List<RetryingProxy> proxies = new ArrayList<>();
+try (ModelCluster cluster = new ModelCluster(etcd)) {
+AuthAdmin admin = new AuthAdmin(cluster.members().get(0).url).enable();
+if (etcd) {
+admin.logIn().grantMarkers();
+}
+for (ModelCluster.Member member : cluster.members()) {
+proxies.add(new RetryingProxy(member.clientLink.endpoint()));
+}
+try (RemoteClient first = cluster.connect("app", true); RemoteClient second = MetaStore.remote(proxies.stream().map(RetryingProxy::endpoint).toArray(String[]::new)).credentials("app", AuthAdmin.PASSWORD).connect()) {
+AtomicInteger faults = new AtomicInteger();
                 check(List.of(first, second), Integer.getInteger("transact.faults", 9), random -> {
                     int fault = faults.getAndIncrement();
                     if (fault % 3 == 2) {
@@ -99,10 +106,13 @@ class TransactFaultsIT {
                     Thread.sleep(fault % 3 * random.nextInt(200));
                     for (ModelCluster.Member member : cluster.members()) {
                         member.clientLink.disconnect();
-                    }
-                });
-            }
-        }
+}
+});
+}
+assertThat(proxies).anyMatch(proxy -> proxy.repeatedTransactions() > 0);
+} finally {
+proxies.forEach(RetryingProxy::close);
+}
     }
 
     private void check(List<MetaStoreClient> clients, int faults, Step fault) throws Exception {

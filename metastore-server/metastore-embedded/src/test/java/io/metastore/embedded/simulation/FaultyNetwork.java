@@ -1,5 +1,6 @@
 package io.metastore.embedded.simulation;
 
+import io.metastore.internal.remote.CallException;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -53,6 +54,7 @@ final class FaultyNetwork {
     private final Runnable meanwhile;
     private final List<Supplier<Object>> delayed = new ArrayList<>();
     private volatile boolean healed;
+private volatile boolean disconnected;
     private volatile int finalErrors;
 
     /** @param meanwhile runs while a client waits for a response, and so pauses that client */
@@ -80,7 +82,10 @@ final class FaultyNetwork {
         return Clients.inProcess(runtime, new Router() {
             @Override
             public Route route() {
-                return () -> channel;
+                if (disconnected) {
+throw CallException.unavailable("connection refused", CallException.Stage.NOT_SENT);
+}
+return () -> channel;
             }
 
             @Override
@@ -101,7 +106,11 @@ final class FaultyNetwork {
         while (deliverDelayedCopy()) {}
     }
 
-    synchronized void dropDelayedCopies() {
+    void disconnect() {
+disconnected = true;
+}
+
+synchronized void dropDelayedCopies() {
         delayed.clear();
     }
 

@@ -85,8 +85,9 @@ final class SimulatedStore implements AutoCloseable {
     }
 
     private Outcome.Applied apply(Command command) {
-        long index = state.appliedIndex() + 1; Outcome outcome = state.apply(command, index, 1);
-state.commit(index, 1);
+        long index = state.appliedIndex() + 1;
+        Outcome outcome = state.apply(command, index, 1);
+        state.commit(index, 1);
         return outcome.orThrow();
     }
 

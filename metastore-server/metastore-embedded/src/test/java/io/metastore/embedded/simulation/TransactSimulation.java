@@ -71,7 +71,7 @@ final class TransactSimulation implements AutoCloseable {
     private final List<String> violations = new ArrayList<>();
     private final Map<String, Integer> outcomes = new TreeMap<>();
     private final Map<MetaStoreClient, Integer> excusesAtLastCommit = new HashMap<>();
-private Backup backup;
+    private Backup backup;
     private int restores;
     private int compactions;
     private int transactions;
@@ -170,7 +170,7 @@ private Backup backup;
         int firstState = states.size() - 1;
         int restoresBefore = restores;
         int excuses = excuses();
-int excusesOfMarker = excusesAtLastCommit.getOrDefault(client, 0);
+        int excusesOfMarker = excusesAtLastCommit.getOrDefault(client, 0);
         List<Run> attempts = new ArrayList<>();
         try {
             Run run = client.transact(tx -> {
@@ -181,7 +181,8 @@ int excusesOfMarker = excusesAtLastCommit.getOrDefault(client, 0);
             outcomes.merge("returned", 1, Integer::sum);
             if (writes) {
                 excusesAtLastCommit.put(client, excuses);
-check(appliedRunOf(name).map(run.name()::equals).orElse(restores > restoresBefore),
+                check(
+                        appliedRunOf(name).map(run.name()::equals).orElse(restores > restoresBefore),
                         "returned without being applied",
                         run.name());
             } else {
@@ -206,7 +207,10 @@ check(appliedRunOf(name).map(run.name()::equals).orElse(restores > restoresBefor
             }
         } catch (OutcomeUnknownException failure) {
             outcomes.merge("unknown", 1, Integer::sum);
-            check(writes && excuses() > excusesOfMarker, "has an unknown outcome without a cause, with " + failure, name);
+            check(
+                    writes && excuses() > excusesOfMarker,
+                    "has an unknown outcome without a cause, with " + failure,
+                    name);
         } finally {
             idleClients.add(client);
         }

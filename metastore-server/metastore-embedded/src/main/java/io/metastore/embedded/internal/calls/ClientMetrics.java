@@ -63,6 +63,7 @@ public final class ClientMetrics implements CallListener, AutoCloseable {
                     Map.of("state", state.name()),
                     () -> current.get() == state ? 1 : 0);
         }
+        runtime.setMetrics(this);
     }
 
     @Override
@@ -100,17 +101,27 @@ public final class ClientMetrics implements CallListener, AutoCloseable {
                 counter::sum);
     }
 
-    private synchronized void register(
+    /** Returns the action that removes the series before the client is closed. */
+    public synchronized Runnable register(
             Kind kind, String name, String description, Map<String, String> tags, DoubleSupplier value) {
         if (closed) {
-            return;
+            return () -> {};
         }
         Map<String, String> all = new HashMap<>(tags);
         all.put("client", client);
         try {
-            removals.add(sink.register(kind, name, description, all, value));
+            Runnable removal = sink.register(kind, name, description, all, value);
+            removals.add(removal);
+            return () -> remove(removal);
         } catch (RuntimeException rejected) {
             LOG.warn("the application's registry rejected a meter name={}", name, rejected);
+            return () -> {};
+        }
+    }
+
+    private synchronized void remove(Runnable removal) {
+        if (removals.remove(removal)) {
+            removal.run();
         }
     }
 

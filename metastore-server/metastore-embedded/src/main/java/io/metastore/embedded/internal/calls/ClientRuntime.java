@@ -18,6 +18,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor.AbortPolicy;
 import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
 public final class ClientRuntime implements AutoCloseable {
@@ -48,7 +49,16 @@ public final class ClientRuntime implements AutoCloseable {
     private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
     private final QueuedEvents queuedEvents = new QueuedEvents();
     private final ScanOrigins scanOrigins = new ScanOrigins();
+    private volatile @Nullable ClientMetrics metrics;
     private volatile boolean closed;
+
+    public @Nullable ClientMetrics metrics() {
+        return metrics;
+    }
+
+    void setMetrics(ClientMetrics metrics) {
+        this.metrics = metrics;
+    }
 
     public CallTimer timer() {
         return timer;

@@ -96,6 +96,33 @@ public record KvCalls(Rpc rpc, Namespace namespace) {
         return rpc.call(KVGrpc.getTxnMethod(), request(txn).build()).thenApply(response -> result(txn, response));
     }
 
+    /** The alternative that was committed, by its position. */
+    public record Choice(int index, TxnResult result) {}
+
+    /** Commits the first alternative whose conditions are true, in one request. They must have no failure branch. */
+    public CompletableFuture<Optional<Choice>> commitFirst(List<Txn> alternatives) {
+        TxnRequest.Builder chain = request(alternatives.get(alternatives.size() - 1));
+        for (int i = alternatives.size() - 2; i >= 0; i--) {
+            chain = request(alternatives.get(i))
+                    .addFailure(RequestOp.newBuilder().setRequestTxn(chain.build()));
+        }
+        return rpc.call(KVGrpc.getTxnMethod(), chain.build()).thenApply(response -> {
+            TxnResponse level = response;
+            int index = 0;
+            while (!level.getSucceeded()) {
+                if (++index == alternatives.size()) {
+                    return Optional.empty();
+                }
+                level = level.getResponses(0).getResponseTxn();
+            }
+            return Optional.of(new Choice(
+                    index,
+                    result(
+                            alternatives.get(index),
+                            level.toBuilder().setHeader(response.getHeader()).build())));
+        });
+    }
+
     public TxnRequest.Builder request(Txn txn) {
         TxnRequest.Builder request = TxnRequest.newBuilder();
         txn.conditions().forEach(condition -> request.addAllCompare(compares(condition)));

@@ -120,10 +120,10 @@ final class CommitMarker {
             // In process there is no proxy, so a rejection concerns the only copy.
             if (!wasSent.get() || !rpc.invoker().router().isRemote()) {
                 usable = !Errors.is(rejected, EtcdError.KEY_NOT_FOUND); // only the fence needs its key
-if (usable) {
-throw rejected;
-}
-return false;
+                if (usable) {
+                    throw rejected;
+                }
+                return false;
             }
             failure = rejected;
         } catch (OutcomeUnknownException unanswered) {
@@ -133,7 +133,7 @@ return false;
             return true;
         }
         // Without its marker, the commit is repeated with another. An error with another cause then occurs again.
-if (failure != null && (usable || failure.reason() == Reason.NO_SPACE)) {
+        if (failure != null && (usable || failure.reason() == Reason.NO_SPACE)) {
             throw Errors.withoutEffect(failure);
         }
         return false;
@@ -249,15 +249,23 @@ if (failure != null && (usable || failure.reason() == Reason.NO_SPACE)) {
     }
 
     private RequestOp.Builder put() {
-return RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key.start()).setValue(value).setLease(leaseId));
-}
+        return RequestOp.newBuilder()
+                .setRequestPut(PutRequest.newBuilder()
+                        .setKey(key.start())
+                        .setValue(value)
+                        .setLease(leaseId));
+    }
 
-/** Fails if the key is gone. */
-private RequestOp.Builder fence() {
-return RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key.start()).setIgnoreValue(true).setIgnoreLease(true));
-}
+    /** Fails if the key is gone. */
+    private RequestOp.Builder fence() {
+        return RequestOp.newBuilder()
+                .setRequestPut(PutRequest.newBuilder()
+                        .setKey(key.start())
+                        .setIgnoreValue(true)
+                        .setIgnoreLease(true));
+    }
 
-private RequestOp.Builder get() {
+    private RequestOp.Builder get() {
         return RequestOp.newBuilder().setRequestRange(key.range());
     }
 

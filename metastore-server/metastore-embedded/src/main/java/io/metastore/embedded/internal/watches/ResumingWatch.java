@@ -59,7 +59,7 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
 
     private final Rpc rpc;
     private final Keys keys;
-    private final boolean wantsPrevious;
+    private final Payload payload;
     private final WatchCursor cursor;
     private final Listener listener;
     private final Executor deliveries;
@@ -84,6 +84,13 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
     /** Whether the last revision that was queued lacks events. Confined to the multiplexer's executor. */
     private boolean insideRevision;
 
+    /** The values that the events carry. */
+    enum Payload {
+        VALUES,
+        WITH_PREVIOUS,
+        SMALL_VALUES
+    }
+
     private record Batch(List<Event> events, boolean endsRevision, long bytes, long receivedNanos) {}
 
     /** Receives the events in order, on one thread at a time. */
@@ -99,7 +106,7 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
             WatchGroups groups,
             Keys keys,
             long fromRevision,
-            boolean wantsPrevious,
+            Payload payload,
             Executor threads,
             Listener listener) {
         if (fromRevision < 0) {
@@ -107,7 +114,7 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
         }
         this.rpc = rpc;
         this.keys = keys;
-        this.wantsPrevious = wantsPrevious;
+        this.payload = payload;
         this.cursor = new WatchCursor(
                 fromRevision, rpc.runtime().scanOrigins().clusterOf(keys.range().build(), fromRevision - 1));
         this.listener = listener;
@@ -162,7 +169,8 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
         return WatchCreateRequest.newBuilder()
                 .setKey(keys.start())
                 .setRangeEnd(keys.end())
-                .setPrevKv(wantsPrevious)
+                .setPrevKv(payload == Payload.WITH_PREVIOUS)
+                .addAllFiltersValue(payload == Payload.SMALL_VALUES ? List.of(Reserved.OMIT_LARGE_VALUES) : List.of())
                 .setFragment(true)
                 .setProgressNotify(true);
     }

@@ -7,6 +7,7 @@ import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.embedded.internal.keys.Keys;
 import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.watches.ResumingWatch.Payload;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -19,7 +20,7 @@ public record Watches(KvCalls kv, WatchGroups groups) {
         return start(
                 keys,
                 fromRevision,
-                false,
+                Payload.VALUES,
                 event -> listener.accept(kv.namespace().event(event)));
     }
 
@@ -28,22 +29,28 @@ public record Watches(KvCalls kv, WatchGroups groups) {
         return start(
                 keys,
                 fromRevision,
-                true,
+                Payload.WITH_PREVIOUS,
                 event -> listener.accept(kv.namespace().change(event)));
     }
 
     public CompletableFuture<Watch> openRevisions(Keys keys, long fromRevision, Consumer<List<WatchEvent>> listener) {
-        return start(keys, fromRevision, false, new ResumingWatch.WholeRevisions(kv.namespace(), listener));
+        return start(keys, fromRevision, Payload.VALUES, new ResumingWatch.WholeRevisions(kv.namespace(), listener));
+    }
+
+    /** Like {@link #openRevisions}, but the member may leave out large values. */
+    public CompletableFuture<Watch> openRecords(Keys keys, long fromRevision, Consumer<List<WatchEvent>> listener) {
+        return start(
+                keys, fromRevision, Payload.SMALL_VALUES, new ResumingWatch.WholeRevisions(kv.namespace(), listener));
     }
 
     private CompletableFuture<Watch> start(
-            Keys keys, long fromRevision, boolean wantsPrevious, ResumingWatch.Listener listener) {
+            Keys keys, long fromRevision, Payload payload, ResumingWatch.Listener listener) {
         return new ResumingWatch(
                         kv.rpc(),
                         groups,
                         keys,
                         fromRevision,
-                        wantsPrevious,
+                        payload,
                         kv.rpc().runtime().watchListeners(),
                         listener)
                 .start();
@@ -56,7 +63,7 @@ public record Watches(KvCalls kv, WatchGroups groups) {
                 groups,
                 keys,
                 fromRevision,
-                false,
+                Payload.VALUES,
                 kv.rpc().runtime()::runStep,
                 event -> listener.accept(kv.namespace().event(event)));
         return watch.start().thenApply(registered -> watch);

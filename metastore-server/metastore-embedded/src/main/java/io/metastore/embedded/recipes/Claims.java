@@ -1,0 +1,252 @@
+package io.metastore.embedded.recipes;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.collect.Lists;
+import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.Lease;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.Txn;
+import io.metastore.embedded.client.TxnResult;
+import io.metastore.embedded.internal.QueueCalls;
+import io.metastore.embedded.internal.calls.Errors;
+import io.metastore.embedded.internal.calls.Futures;
+import io.metastore.embedded.internal.keys.KvCalls.Choice;
+import io.metastore.embedded.recipes.QueueView.Job;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes and gives up the claims of one consumer. Their lease lives until the consumer has stopped and the last claim has ended. Thread-safe. */
+final class Claims {
+    private static final Logger LOG = LoggerFactory.getLogger(Claims.class);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
+
+    /** How long a stop waits for returns in flight, which record the delay of their jobs. */
+    private static final Duration RETURN_GRACE = Duration.ofSeconds(1);
+
+    /** Each job takes three conditions and three operations, of 128 by default. */
+    private static final int MAX_JOBS = 40;
+
+    /** Protobuf limits the nesting of a message. */
+    private static final int MAX_ALTERNATIVES = 32;
+
+    final MetaStoreClient client;
+    final QueueKeys keys;
+    private final QueueCalls calls;
+    private final RecipeThreads threads;
+    private final QueueView view;
+    private final Duration ttl;
+    private final LongAdder failures;
+    private final Set<Claim> running = ConcurrentHashMap.newKeySet();
+    private final Set<CompletableFuture<Void>> returning = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Lease lease;
+    private volatile boolean stopped;
+
+    // Confined to the consumer's thread.
+    private int maxJobs = MAX_JOBS;
+
+    /** Follows the number of consumers that claim at the same moment. */
+    private int alternatives = 1;
+
+    Claims(MetaStoreClient client, QueueKeys keys, QueueView view, Duration ttl, LongAdder failures) {
+        this.client = client;
+        this.keys = keys;
+        this.calls = new QueueCalls(client.async());
+        this.threads = new RecipeThreads(client.async());
+        this.view = view;
+        this.ttl = ttl;
+        this.failures = failures;
+    }
+
+    /**
+     * Claims up to {@code demand} jobs. Other consumers may be claiming the oldest ones, so the request names the following ones as
+     * alternatives. Returns no claim if all are taken; the watch then reports that.
+     */
+    List<Claim> claim(int demand, Recipe waiter) {
+        int groupSize = Math.max(1, Math.min(demand, maxJobs / alternatives));
+        List<Job> jobs = view.oldestReady(Math.min(groupSize * alternatives, maxJobs));
+        if (jobs.isEmpty()) {
+            return List.of();
+        }
+        Lease current = liveLease(waiter);
+        List<List<Job>> groups = Lists.partition(jobs, groupSize);
+        Optional<Choice> choice;
+        try {
+            choice = waiter.await(calls.commitFirst(
+                    groups.stream().map(group -> claimAll(group, current)).toList()));
+        } catch (RejectedException rejected) {
+            if (rejected.reason() == Reason.INVALID_REQUEST && jobs.size() > 1) {
+                maxJobs = jobs.size() / 2; // the values are large, or the cluster allows fewer operations
+                return claim(demand, waiter);
+            }
+            if (rejected.reason() == Reason.LEASE_NOT_FOUND) {
+                current.close();
+            }
+            throw rejected;
+        }
+        int taken = choice.map(Choice::index).orElse(groups.size());
+        alternatives = Math.min(MAX_ALTERNATIVES, Math.max(2 * taken + 1, alternatives * 3 / 4));
+        return choice.map(won -> groups.get(won.index()).stream()
+                        .map(job -> open(job, current, won.result()))
+                        .toList())
+                .orElse(List.of());
+    }
+
+    /** The state already counts the attempt and delays the next one, because a process that crashes can write nothing. */
+    private Txn claimAll(List<Job> jobs, Lease current) {
+        List<Condition> free = new ArrayList<>();
+        List<Op> operations = new ArrayList<>();
+        for (Job job : jobs) {
+            free.add(Condition.modifiedAt(keys.job(job.id()), job.revision()));
+            free.add(Condition.modifiedAt(keys.claim(job.id()), job.claimRevision()));
+            free.add(Condition.modifiedAt(keys.state(job.id()), job.stateRevision()));
+            operations.add(Op.put(keys.claim(job.id()), "", current));
+            operations.add(Op.put(
+                    keys.state(job.id()),
+                    JobState.afterAttempt(job.attempts() + 1).format()));
+            operations.add(Op.get(keys.job(job.id())));
+        }
+        return new Txn(free, operations, List.of());
+    }
+
+    private Claim open(Job job, Lease current, TxnResult result) {
+        Job claimed = new Job(job.id(), job.revision(), result.revision(), result.revision(), job.attempts() + 1);
+        Claim claim = new Claim(this, claimed, result.get(keys.job(job.id())).orElseThrow(), current);
+        running.add(claim);
+        view.onReceived(job.id(), result.revision(), current.id());
+        return claim;
+    }
+
+    /** A lost lease is left to expire, because workers may still complete its claims. */
+    private Lease liveLease(Recipe waiter) {
+        Lease current = lease;
+        if (current == null || !current.isAlive()) {
+            current = waiter.await(calls.grantReservedLease(ttl)).keepAlive();
+            lease = current;
+            view.setLease(current.id());
+        }
+        return current;
+    }
+
+    /** Tells a view that was listed again which claims have a worker. */
+    void markRunning() {
+        running.forEach(claim -> view.onReceived(claim.id(), claim.fencingToken(), claim.lease.id()));
+    }
+
+    int runningCount() {
+        return running.size();
+    }
+
+    void cleanUp() {
+        List<Runnable> steps = new ArrayList<>();
+        view.takeLeftovers(
+                job -> steps.add(() -> undo(job, requireNonNull(lease))), job -> steps.add(() -> deleteState(job)));
+        steps.forEach(Runnable::run);
+    }
+
+    private void deleteState(Job orphan) {
+        String key = keys.state(orphan.id());
+        var unused = calls.commitFirst(List.of(
+                Txn.when(Condition.modifiedAt(key, orphan.stateRevision()), Condition.absent(keys.job(orphan.id())))
+                        .then(Op.delete(key))));
+    }
+
+    void onCompleted(Claim claim) {
+        running.remove(claim);
+        releaseIfUnused();
+    }
+
+    /** Returns a job whose attempt has failed, to the end of the queue and with a delay. */
+    void onFailed(Claim claim) {
+        failures.increment();
+        giveBack(
+                claim.job,
+                claim.lease,
+                Op.put(
+                        keys.state(claim.id()),
+                        JobState.afterAttempt(claim.attempt()).format()));
+        running.remove(claim);
+        releaseIfUnused();
+    }
+
+    /** Returns a job that no worker has started. */
+    void onUnwanted(Claim claim) {
+        undo(claim.job, claim.lease);
+        running.remove(claim);
+        releaseIfUnused();
+    }
+
+    /** The claim does not count as an attempt, and a new job keeps its place. */
+    private void undo(Job job, Lease owner) {
+        String key = keys.state(job.id());
+        giveBack(
+                job,
+                owner,
+                job.attempts() <= 1 ? Op.delete(key) : Op.put(key, new JobState(job.attempts() - 1, 0).format()));
+    }
+
+    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
+    private void giveBack(Job job, Lease owner, Op newState) {
+        String key = keys.claim(job.id());
+        // Naming the lease lets a full store accept the state.
+        Txn withState = Txn.when(
+                        Condition.modifiedAt(key, job.claimRevision()),
+                        Condition.leaseIs(key, owner.id()),
+                        Condition.modifiedAt(keys.job(job.id()), job.revision()))
+                .then(newState, Op.delete(key));
+        Txn claimOnly = Txn.when(Condition.modifiedAt(key, job.claimRevision())).then(Op.delete(key));
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        returning.add(done);
+        var unused = done.thenRun(() -> returning.remove(done));
+        send(withState, owner, applied -> {
+            if (applied) {
+                done.complete(null);
+            } else {
+                send(claimOnly, owner, deleted -> done.complete(null)); // the job was replaced, or etcd is full
+            }
+        });
+    }
+
+    /** Repeats the request while the lease lives, because the claim would otherwise block its job for as long. */
+    private void send(Txn txn, Lease owner, Consumer<Boolean> onResult) {
+        var unused = calls.commitFirst(List.of(txn)).whenComplete((choice, failure) -> {
+            boolean writesState = txn.onSuccess().size() > 1;
+            if (failure == null || !owner.isAlive() || (writesState && !Errors.isTransient(failure))) {
+                onResult.accept(failure == null && choice.isPresent());
+            } else {
+                LOG.debug("cannot return a job yet queue={}", keys.prefix(), failure);
+                threads.executeAfter(RETRY_PAUSE, () -> send(txn, owner, onResult));
+            }
+        });
+    }
+
+    /** Revokes the lease, or leaves that to the end of the last running job. */
+    void stop() {
+        stopped = true;
+        releaseIfUnused();
+    }
+
+    private void releaseIfUnused() {
+        if (!stopped || !running.isEmpty()) {
+            return;
+        }
+        Futures.awaitQuietly(CompletableFuture.allOf(returning.toArray(CompletableFuture<?>[]::new)), RETURN_GRACE);
+        Lease current = lease;
+        if (current != null) {
+            current.close();
+        }
+    }
+}

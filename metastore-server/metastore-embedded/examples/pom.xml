@@ -14,7 +14,6 @@
     <module>leader-election</module>
     <module>growing-service</module>
     <module>jetcd-failover</module>
-    <module>benchmark</module>
     <module>hosts/protobuf-3</module>
     <module>hosts/jraft</module>
     <module>hosts/module-path</module>

@@ -25,7 +25,7 @@ func add(stm concurrency.STM, key string, delta int) {
 	stm.Put(key, strconv.Itoa(value+delta))
 }
 
-func workloads(client *clientv3.Client) map[string]func() error {
+func workloads(client *clientv3.Client, queueName, job string) map[string]func() error {
 	transact := func(apply func(concurrency.STM)) error {
 		_, err := concurrency.NewSTM(client, func(stm concurrency.STM) error {
 			apply(stm)
@@ -33,7 +33,7 @@ func workloads(client *clientv3.Client) map[string]func() error {
 		})
 		return err
 	}
-	queue := recipe.NewQueue(client, "queue")
+	queue := recipe.NewQueue(client, queueName)
 	return map[string]func() error{
 		"transfer": func() error {
 			from := rand.IntN(accounts)
@@ -46,8 +46,9 @@ func workloads(client *clientv3.Client) map[string]func() error {
 		"counter": func() error {
 			return transact(func(stm concurrency.STM) { add(stm, "counter", 1) })
 		},
+		"fill": func() error { return queue.Enqueue(job) },
 		"queue": func() error {
-			if err := queue.Enqueue(strings.Repeat("x", 100)); err != nil {
+			if err := queue.Enqueue(job); err != nil {
 				return err
 			}
 			_, err := queue.Dequeue()
@@ -60,21 +61,31 @@ func main() {
 	endpoint := flag.String("endpoint", "", "etcd's client URL")
 	workers := flag.Int("workers", 1, "number of concurrent workers")
 	duration := flag.Duration("duration", 3*time.Second, "how long the workers start operations")
+	count := flag.Int64("count", -1, "number of operations, instead of a duration")
+	clients := flag.Int("clients", 1, "number of connections that the workers share")
+	queueName := flag.String("queue", "queue", "prefix of the queue's keys")
+	jobBytes := flag.Int("bytes", 100, "size of a job")
 	flag.Parse()
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{*endpoint}})
-	if err != nil {
-		log.Fatal(err)
+	var operations []func() error
+	for range *clients {
+		client, err := clientv3.New(clientv3.Config{Endpoints: []string{*endpoint}})
+		if err != nil {
+			log.Fatal(err)
+		}
+		operation, known := workloads(client, *queueName+"/", strings.Repeat("x", *jobBytes))[flag.Arg(0)]
+		if !known {
+			log.Fatalf("unknown workload %q", flag.Arg(0))
+		}
+		operations = append(operations, operation)
 	}
-	operation, known := workloads(client)[flag.Arg(0)]
-	if !known {
-		log.Fatalf("unknown workload %q", flag.Arg(0))
-	}
-	var done, failed atomic.Int64
+
+	var started, done, failed atomic.Int64
 	var running sync.WaitGroup
 	start := time.Now()
-	for range *workers {
+	for worker := range *workers {
+		operation := operations[worker%len(operations)]
 		running.Go(func() {
-			for time.Since(start) < *duration {
+			for started.Add(1) <= *count || (*count < 0 && time.Since(start) < *duration) {
 				if operation() == nil {
 					done.Add(1)
 				} else {

@@ -10,15 +10,21 @@ import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.recipes.Claim;
 import io.metastore.embedded.recipes.Counter;
+import io.metastore.embedded.recipes.PeriodicTask;
 import io.metastore.embedded.recipes.PrefixCache;
 import io.metastore.embedded.recipes.WorkQueue;
+import io.metastore.embedded.recipes.Workers;
 import io.metastore.embedded.testing.MetaStoreTest;
 import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
 /** The code of docs/transactions.md. */
 @MetaStoreTest
 class TransactionsTest {
+    private final BlockingQueue<String> effects = new LinkedBlockingQueue<>();
+
     @Test
     void transfer(MetaStoreClient client) {
         client.put("accounts/a", "15");
@@ -55,14 +61,54 @@ class TransactionsTest {
 
     @Test
     void queue(MetaStoreClient client) throws InterruptedException {
-        try (WorkQueue mail = WorkQueue.on(client, "mail/")) {
-            mail.add("welcome");
-            try (Claim job = mail.take()) {
-                job.complete(Op.put("sent/" + job.id(), job.value()));
-            }
-        }
+        try (WorkQueue payments = WorkQueue.on(client, "pay/")) {
+            Counter orders = Counter.on(client, "orders");
+            client.transact(tx -> {
+                long number = orders.increment(tx);
+                tx.put("order/" + number, "new");
+                return payments.add(tx, "" + number, "19.90");
+            });
 
-        assertEquals("welcome", client.scan("sent/").iterator().next().value());
+            Workers workers = payments.consume(4, job -> {
+                charge(job.id(), job.value());
+                job.complete(Op.put("order/" + job.id(), "paid"));
+            });
+
+            assertEquals("1: 19.90", effects.take());
+            workers.close();
+        }
+        assertEquals("paid", client.get("order/1").orElseThrow().value());
+    }
+
+    private void charge(String order, String amount) {
+        effects.add(order + ": " + amount);
+    }
+
+    @Test
+    void deadLetter(MetaStoreClient client) throws InterruptedException {
+        try (WorkQueue payments = WorkQueue.on(client, "pay/")) {
+            client.put("pay/dead/jobs/1", "19.90");
+
+            try (WorkQueue dead = payments.deadLetters();
+                    Claim job = dead.take()) {
+                System.out.println(job.error());
+                job.complete(tx -> payments.add(tx, job.id(), job.valueBytes()));
+            }
+
+            assertEquals(1, payments.size());
+        }
+    }
+
+    @Test
+    void periodicTask(MetaStoreClient client) throws InterruptedException {
+        PeriodicTask daily = PeriodicTask.start(client, "report", Duration.ofDays(1), this::report);
+
+        assertEquals("report", effects.take());
+        daily.close();
+    }
+
+    private void report() {
+        effects.add("report");
     }
 
     @Test

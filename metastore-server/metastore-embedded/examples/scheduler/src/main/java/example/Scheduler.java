@@ -6,17 +6,21 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.*;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RestController;
 
-/** A sharded job scheduler. Every instance accepts jobs, and runs those of its own shards. */
+/** A job scheduler. Every instance accepts jobs and runs them. */
 @SpringBootApplication
 @RestController
 public class Scheduler {
     private final MetaStoreClient client;
-    private final Shards shards;
+    private final Jobs jobs;
 
-    Scheduler(MetaStoreClient client, Shards shards) {
+    Scheduler(MetaStoreClient client, Jobs jobs) {
         this.client = client;
-        this.shards = shards;
+        this.jobs = jobs;
     }
 
     public static void main(String[] args) {
@@ -30,7 +34,7 @@ public class Scheduler {
             boolean isNew = tx.get("jobs/" + id).isEmpty();
             if (isNew) {
                 tx.put("jobs/" + id, "queued");
-                shards.queues.get(Math.floorMod(id.hashCode(), Shards.COUNT)).add(tx, id, "" + Math.max(0, millis));
+                jobs.queue.add(tx, id, "" + Math.max(0, millis));
             }
             return isNew;
         });

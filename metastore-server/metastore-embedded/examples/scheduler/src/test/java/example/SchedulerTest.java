@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -72,7 +71,7 @@ class SchedulerTest {
         // A restore brings back the backup's queued and claimed jobs, and drops later ones.
         submitPaused("backup");
         Path backup = directory.resolve("backup.db");
-        try (WorkQueue queue = WorkQueue.on(store, "queues/0/", Duration.ofSeconds(5));
+        try (WorkQueue queue = WorkQueue.on(store, "queue/", Duration.ofSeconds(5));
                 Claim unfinished = queue.take()) {
             store.admin().snapshot(backup);
             assertThat(queued()).extracting(KeyValue::key).contains("jobs/" + unfinished.id());
@@ -127,15 +126,13 @@ class SchedulerTest {
 
     /** Queues a batch, and returns when the instance has completed one of its jobs. */
     private void makeBusy(Instance instance, String batch) {
-        await(instance.name + " owns a shard", () -> store.scan("owners/").stream()
-                .anyMatch(owner -> owner.value().equals(instance.name)));
         submitPaused(batch);
         setPaused(false);
         await(instance.name + " completes a job", () -> store.scan("jobs/" + batch).stream()
                 .anyMatch(job -> job.value().equals("done by " + instance.name)));
     }
 
-    /** Queues five jobs per shard, because consecutive characters have consecutive hash codes. */
+    /** Queues five jobs for each worker. */
     private void submitPaused(String batch) {
         setPaused(true);
         for (char suffix : "ABCDEFGHIJKLMNOPQRabcdefghijkl".toCharArray()) {
@@ -151,16 +148,10 @@ class SchedulerTest {
 
     /** A job's key is written when it is queued and when it is completed, so a second completion would make version 3. */
     private void assertEachJobCompletesOnce() {
-        await("the queues are empty", () -> IntStream.range(0, Shards.COUNT).allMatch(this::isDrained));
+        await("the queue is empty", () -> WorkQueue.on(store, "queue/").size() == 0);
         List<KeyValue> jobs = store.scan("jobs/").stream().toList();
         assertThat(jobs).extracting(KeyValue::key).containsExactlyElementsOf(accepted);
         assertThat(jobs).allMatch(job -> job.version() == 2, "completed once");
-    }
-
-    private boolean isDrained(int shard) {
-        try (WorkQueue queue = WorkQueue.on(store, "queues/" + shard + "/")) {
-            return queue.size() == 0;
-        }
     }
 
     private List<KeyValue> queued() {

@@ -1,7 +1,5 @@
 package io.metastore.embedded;
 
-import java.util.Base64;
-import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +14,8 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -37,20 +37,20 @@ public final class Checks {
     }
 
     /** Writes beside a transaction's function, whose own thread may not. */
-public static void elsewhere(Runnable write) {
-CompletableFuture.runAsync(write, task -> new Thread(task).start()).join();
-}
+    public static void elsewhere(Runnable write) {
+        CompletableFuture.runAsync(write, task -> new Thread(task).start()).join();
+    }
 
-/** Puts a key of any bytes, given as ISO 8859-1. */
-public static void putBytes(URI endpoint, String key) throws Exception {
-post(endpoint, "kv/put", "{'key':'" + base64(key) + "'}");
-}
+    /** Puts a key of any bytes, given as ISO 8859-1. */
+    public static void putBytes(URI endpoint, String key) throws Exception {
+        post(endpoint, "kv/put", "{'key':'" + base64(key) + "'}");
+    }
 
-public static String base64(String latin1) {
-return Base64.getEncoder().encodeToString(latin1.getBytes(StandardCharsets.ISO_8859_1));
-}
+    public static String base64(String latin1) {
+        return Base64.getEncoder().encodeToString(latin1.getBytes(StandardCharsets.ISO_8859_1));
+    }
 
-public static void await(BooleanSupplier condition) throws InterruptedException {
+    public static void await(BooleanSupplier condition) throws InterruptedException {
         while (!condition.getAsBoolean()) {
             Thread.sleep(5);
         }

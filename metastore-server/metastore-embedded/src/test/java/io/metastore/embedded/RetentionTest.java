@@ -77,7 +77,6 @@ class RetentionTest {
     @Test
     void explicitSettingsKeepHistoryUntilARestartWithDefaults() {
         for (MetaStore.Builder builder : List.of(
-                
                 MetaStore.inMemory().retainHistory(Duration.ofHours(1)),
                 MetaStore.inMemory(directory).retainAllHistory())) {
             try (MetaStore store = builder.memoryBudget(BUDGET).start()) {

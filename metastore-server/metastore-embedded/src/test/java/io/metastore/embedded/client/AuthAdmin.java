@@ -36,12 +36,15 @@ final class AuthAdmin {
     }
 
     /** Lets the role app commit transactions on etcd. */
-void grantMarkers() throws IOException, InterruptedException {
-String prefix = "\u00f4\u008f\u00bf\u00bfmetastore";
-post("role/grant", "{'name':'app','perm':{'permType':'READWRITE','key':'%s','range_end':'%s'}}".formatted(Checks.base64(prefix + "/"), Checks.base64(prefix + "0")));
-}
+    void grantMarkers() throws IOException, InterruptedException {
+        String prefix = "\u00f4\u008f\u00bf\u00bfmetastore";
+        post(
+                "role/grant",
+                "{'name':'app','perm':{'permType':'READWRITE','key':'%s','range_end':'%s'}}"
+                        .formatted(Checks.base64(prefix + "/"), Checks.base64(prefix + "0")));
+    }
 
-/** Adds another user with the role app. */
+    /** Adds another user with the role app. */
     AuthAdmin addAppUser(String name) throws IOException, InterruptedException {
         post("user/add", "{'name':'" + name + "','password':'" + PASSWORD + "'}");
         post("user/grant", "{'user':'" + name + "','role':'app'}");
@@ -49,19 +52,20 @@ post("role/grant", "{'name':'app','perm':{'permType':'READWRITE','key':'%s','ran
     }
 
     AuthAdmin logIn() throws IOException, InterruptedException {
-return logIn("root");
-}
+        return logIn("root");
+    }
 
-AuthAdmin logIn(String user) throws IOException, InterruptedException {
-token = null;
-token = post("authenticate", "{'name':'" + user + "','password':'" + PASSWORD + "'}")
+    AuthAdmin logIn(String user) throws IOException, InterruptedException {
+        token = null;
+        token = post("authenticate", "{'name':'" + user + "','password':'" + PASSWORD + "'}")
                 .replaceAll("(?s).*\"token\": ?\"([^\"]+).*", "$1");
         return this;
     }
 
     /** Posts JSON, written with single quotes. */
     String post(String route, String json) throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(endpoint.resolve("/v3/auth/").resolve(route))
+        HttpRequest.Builder request = HttpRequest.newBuilder(
+                        endpoint.resolve("/v3/auth/").resolve(route))
                 .timeout(Duration.ofSeconds(30))
                 .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
         if (token != null) {

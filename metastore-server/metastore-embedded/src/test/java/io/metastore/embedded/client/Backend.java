@@ -18,9 +18,9 @@ interface Backend {
 
     URI endpoint();
 
-default boolean isEtcd() {
-return false;
-}
+    default boolean isEtcd() {
+        return false;
+    }
 
     /** Kills the member and starts it again. */
     void restart() throws Exception;

@@ -57,14 +57,14 @@ abstract class ClientContract {
     }
 
     @Nested
-class Queues extends QueueContract {
-Queues() {
-super(backend);
-}
-}
+    class Queues extends QueueContract {
+        Queues() {
+            super(backend);
+        }
+    }
 
-@Nested
-class Transactions extends TransactContract {
+    @Nested
+    class Transactions extends TransactContract {
         Transactions() {
             super(backend);
         }

@@ -64,12 +64,12 @@ class EtcdContractIT extends ClientContract {
         }
 
         @Override
-public boolean isEtcd() {
-return true;
-}
+        public boolean isEtcd() {
+            return true;
+        }
 
-@Override
-public void restart() throws Exception {
+        @Override
+        public void restart() throws Exception {
             process.destroyForcibly().waitFor();
             launch();
         }

@@ -116,11 +116,11 @@ enum Link {
         }
 
         @Override
-public boolean isEtcd() {
-return member.isEtcd();
-}
+        public boolean isEtcd() {
+            return member.isEtcd();
+        }
 
-/** The read waits for the link. A write into a broken one would have an unknown outcome. */
+        /** The read waits for the link. A write into a broken one would have an unknown outcome. */
         @Override
         public void restart() throws Exception {
             member.restart();

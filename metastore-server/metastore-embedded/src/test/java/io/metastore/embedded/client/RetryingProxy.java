@@ -1,146 +1,163 @@
 package io.metastore.embedded.client;
 
-import io.grpc.Grpc;
-import java.time.Duration;
-import java.io.UncheckedIOException;
-import java.io.InputStream;
-import io.grpc.ManagedChannel;
-import java.util.concurrent.TimeUnit;
-import java.net.InetSocketAddress;
-import io.grpc.netty.NettyServerBuilder;
-import java.io.IOException;
-import java.util.concurrent.atomic.AtomicInteger;
-import io.grpc.ServerMethodDefinition;
-import io.grpc.Channel;
-import io.grpc.stub.MetadataUtils;
-import io.grpc.MethodDescriptor;
-import io.grpc.Metadata;
-import io.grpc.HandlerRegistry;
-import io.grpc.ServerCall;
-import io.grpc.Server;
-import io.grpc.ClientCall;
-import io.grpc.stub.ClientCalls;
-import io.grpc.StatusRuntimeException;
-import java.io.ByteArrayInputStream;
-import io.grpc.CallOptions;
-import io.grpc.ClientInterceptors;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
+import io.grpc.Grpc;
+import io.grpc.HandlerRegistry;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A gRPC proxy that repeats a call of the KV service after UNAVAILABLE, as a service mesh does by default. */
 final class RetryingProxy implements AutoCloseable {
-private static final int RETRIES = 2;
-private static final Duration PAUSE = Duration.ofMillis(25);
+    private static final int RETRIES = 2;
+    private static final Duration PAUSE = Duration.ofMillis(25);
 
-private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
-@Override
-public InputStream stream(byte[] message) {
-return new ByteArrayInputStream(message);
-}
+    private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(byte[] message) {
+            return new ByteArrayInputStream(message);
+        }
 
-@Override
-public byte[] parse(InputStream message) {
-try {
-return message.readAllBytes();
-} catch (IOException failure) {
-throw new UncheckedIOException(failure);
-}
-}
-};
+        @Override
+        public byte[] parse(InputStream message) {
+            try {
+                return message.readAllBytes();
+            } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
+            }
+        }
+    };
 
-private final ManagedChannel upstream;
-private final Server server;
-private final AtomicInteger repeatedTransactions = new AtomicInteger();
+    private final ManagedChannel upstream;
+    private final Server server;
+    private final AtomicInteger repeatedTransactions = new AtomicInteger();
 
-RetryingProxy(String member) throws IOException {
-upstream = Grpc.newChannelBuilder(member, InsecureChannelCredentials.create()).build();
-server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)).permitKeepAliveTime(1, TimeUnit.SECONDS).permitKeepAliveWithoutCalls(true)
-.fallbackHandlerRegistry(new HandlerRegistry() {
-@Override
-public ServerMethodDefinition<?, ?> lookupMethod(String name, String authority) {
-return ServerMethodDefinition.create(MethodDescriptor.newBuilder(BYTES, BYTES).setFullMethodName(name).setType(MethodDescriptor.MethodType.UNKNOWN).build(), (call, headers) -> {
-call.request(Integer.MAX_VALUE);
-return name.startsWith("etcdserverpb.KV/") ? retrying(call, headers) : forwarding(call, headers);
-});
-}
-}).build().start();
-}
+    RetryingProxy(String member) throws IOException {
+        upstream = Grpc.newChannelBuilder(member, InsecureChannelCredentials.create())
+                .build();
+        server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+                .permitKeepAliveTime(1, TimeUnit.SECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .fallbackHandlerRegistry(new HandlerRegistry() {
+                    @Override
+                    public ServerMethodDefinition<?, ?> lookupMethod(String name, String authority) {
+                        return ServerMethodDefinition.create(
+                                MethodDescriptor.newBuilder(BYTES, BYTES)
+                                        .setFullMethodName(name)
+                                        .setType(MethodDescriptor.MethodType.UNKNOWN)
+                                        .build(),
+                                (call, headers) -> {
+                                    call.request(Integer.MAX_VALUE);
+                                    return name.startsWith("etcdserverpb.KV/")
+                                            ? retrying(call, headers)
+                                            : forwarding(call, headers);
+                                });
+                    }
+                })
+                .build()
+                .start();
+    }
 
-String endpoint() {
-return "127.0.0.1:" + server.getPort();
-}
+    String endpoint() {
+        return "127.0.0.1:" + server.getPort();
+    }
 
-int repeatedTransactions() {
-return repeatedTransactions.get();
-}
+    int repeatedTransactions() {
+        return repeatedTransactions.get();
+    }
 
-private ServerCall.Listener<byte[]> retrying(ServerCall<byte[], byte[]> call, Metadata headers) {
-Channel channel = ClientInterceptors.intercept(upstream, MetadataUtils.newAttachHeadersInterceptor(headers));
-return new ServerCall.Listener<>() {
-@Override
-public void onMessage(byte[] request) {
-for (int left = RETRIES; ; left--) {
-try {
-byte[] response = ClientCalls.blockingUnaryCall(channel, call.getMethodDescriptor(), CallOptions.DEFAULT, request);
-call.sendHeaders(new Metadata());
-call.sendMessage(response);
-call.close(Status.OK, new Metadata());
-return;
-} catch (StatusRuntimeException failure) {
-if (left == 0 || failure.getStatus().getCode() != Status.Code.UNAVAILABLE) {
-call.close(failure.getStatus(), new Metadata());
-return;
-}
-repeatedTransactions.addAndGet(call.getMethodDescriptor().getFullMethodName().endsWith("/Txn") ? 1 : 0);
-upstream.resetConnectBackoff();
-Uninterruptibles.sleepUninterruptibly(PAUSE);
-}
-}
-}
-};
-}
+    private ServerCall.Listener<byte[]> retrying(ServerCall<byte[], byte[]> call, Metadata headers) {
+        Channel channel = ClientInterceptors.intercept(upstream, MetadataUtils.newAttachHeadersInterceptor(headers));
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(byte[] request) {
+                for (int left = RETRIES; ; left--) {
+                    try {
+                        byte[] response = ClientCalls.blockingUnaryCall(
+                                channel, call.getMethodDescriptor(), CallOptions.DEFAULT, request);
+                        call.sendHeaders(new Metadata());
+                        call.sendMessage(response);
+                        call.close(Status.OK, new Metadata());
+                        return;
+                    } catch (StatusRuntimeException failure) {
+                        if (left == 0 || failure.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+                            call.close(failure.getStatus(), new Metadata());
+                            return;
+                        }
+                        repeatedTransactions.addAndGet(
+                                call.getMethodDescriptor().getFullMethodName().endsWith("/Txn") ? 1 : 0);
+                        upstream.resetConnectBackoff();
+                        Uninterruptibles.sleepUninterruptibly(PAUSE);
+                    }
+                }
+            }
+        };
+    }
 
-private ServerCall.Listener<byte[]> forwarding(ServerCall<byte[], byte[]> call, Metadata headers) {
-upstream.resetConnectBackoff();
-ClientCall<byte[], byte[]> forwarded = upstream.newCall(call.getMethodDescriptor(), CallOptions.DEFAULT);
-forwarded.start(new ClientCall.Listener<>() {
-@Override
-public void onHeaders(Metadata received) {
-call.sendHeaders(received);
-}
+    private ServerCall.Listener<byte[]> forwarding(ServerCall<byte[], byte[]> call, Metadata headers) {
+        upstream.resetConnectBackoff();
+        ClientCall<byte[], byte[]> forwarded = upstream.newCall(call.getMethodDescriptor(), CallOptions.DEFAULT);
+        forwarded.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onHeaders(Metadata received) {
+                        call.sendHeaders(received);
+                    }
 
-@Override
-public void onMessage(byte[] message) {
-call.sendMessage(message);
-}
+                    @Override
+                    public void onMessage(byte[] message) {
+                        call.sendMessage(message);
+                    }
 
-@Override
-public void onClose(Status status, Metadata trailers) {
-call.close(status, trailers);
-}
-}, headers);
-forwarded.request(Integer.MAX_VALUE);
-return new ServerCall.Listener<>() {
-@Override
-public void onMessage(byte[] message) {
-forwarded.sendMessage(message);
-}
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        call.close(status, trailers);
+                    }
+                },
+                headers);
+        forwarded.request(Integer.MAX_VALUE);
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(byte[] message) {
+                forwarded.sendMessage(message);
+            }
 
-@Override
-public void onHalfClose() {
-forwarded.halfClose();
-}
+            @Override
+            public void onHalfClose() {
+                forwarded.halfClose();
+            }
 
-@Override
-public void onCancel() {
-forwarded.cancel("the client has left", null);
-}
-};
-}
+            @Override
+            public void onCancel() {
+                forwarded.cancel("the client has left", null);
+            }
+        };
+    }
 
-@Override
-public void close() {
-server.shutdownNow();
-upstream.shutdownNow();
-}
+    @Override
+    public void close() {
+        server.shutdownNow();
+        upstream.shutdownNow();
+    }
 }

@@ -1,8 +1,5 @@
 package io.metastore.embedded.client;
 
-import java.util.Map;
-import java.util.Optional;
-import java.util.stream.IntStream;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,12 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.embedded.Checks;
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.MetaStoreException.Reason;
-import io.metastore.embedded.recipes.Claim;
 import io.metastore.embedded.recipes.Counter;
 import io.metastore.embedded.recipes.WorkQueue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -25,6 +23,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 abstract class TransactContract {
@@ -159,99 +158,123 @@ abstract class TransactContract {
     }
 
     @Test
-void writeThatBypassesTheTransactionThrowsAndNamesTheRightCall() {
-WorkQueue queue = WorkQueue.on(client, "q/");
-Counter counter = Counter.on(client, "n");
-Map<String, Runnable> calls = Map.of(
-"queue.add(tx", () -> queue.add("job"),
-"counter.increment(tx)", counter::increment,
-"call tx.put", () -> client.async().put("k", "v"),
-"tx.delete", () -> client.delete("k"),
-"tx.apply", () -> client.putIfAbsent("k", "v"),
-"outer transaction", () -> client.transact(counter::increment));
+    void writeThatBypassesTheTransactionThrowsAndNamesTheRightCall() {
+        WorkQueue queue = WorkQueue.on(client, "q/");
+        Counter counter = Counter.on(client, "n");
+        Map<String, Runnable> calls = Map.of(
+                "queue.add(tx", () -> queue.add("job"),
+                "counter.increment(tx)", counter::increment,
+                "call tx.put", () -> client.async().put("k", "v"),
+                "tx.delete", () -> client.delete("k"),
+                "tx.apply", () -> client.putIfAbsent("k", "v"),
+                "outer transaction", () -> client.transact(counter::increment));
 
-calls.forEach((advice, call) -> assertThatThrownBy(() -> client.transact(tx -> {
-tx.get("k");
-call.run();
-return true;
-})).isInstanceOf(IllegalStateException.class).hasMessageContaining(advice));
+        calls.forEach((advice, call) -> assertThatThrownBy(() -> client.transact(tx -> {
+                    tx.get("k");
+                    call.run();
+                    return true;
+                }))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining(advice));
 
-assertThat(client.scan("")).isEmpty();
-assertThat(client.<Long>transact(tx -> counter.get() + client.count(Query.prefix("q/")) + counter.add(tx, 5) + counter.increment(tx))).isEqualTo(11);
-assertThat(counter.increment()).isEqualTo(7);
-}
+        assertThat(client.scan("")).isEmpty();
+        assertThat(client.<Long>transact(tx ->
+                        counter.get() + client.count(Query.prefix("q/")) + counter.add(tx, 5) + counter.increment(tx)))
+                .isEqualTo(11);
+        assertThat(counter.increment()).isEqualTo(7);
+    }
 
-@Test
-void prefixWithAKeyThatIsNotTextIsRejectedByName() throws Exception {
-Checks.putBytes(backend.endpoint(), "stock/\u0080");
+    @Test
+    void prefixWithAKeyThatIsNotTextIsRejectedByName() throws Exception {
+        Checks.putBytes(backend.endpoint(), "stock/\u0080");
 
-assertThatThrownBy(() -> client.transact(tx -> tx.getPrefix("stock/"))).isInstanceOf(RejectedException.class).hasMessageEndingWith("stock/\\200");
-assertThatThrownBy(() -> client.commit(Txn.of(Op.getPrefix("stock/"))).getPrefix("stock/")).hasMessageEndingWith("stock/\\200");
-}
+        assertThatThrownBy(() -> client.transact(tx -> tx.getPrefix("stock/")))
+                .isInstanceOf(RejectedException.class)
+                .hasMessageEndingWith("stock/\\200");
+        assertThatThrownBy(() -> client.commit(Txn.of(Op.getPrefix("stock/"))).getPrefix("stock/"))
+                .hasMessageEndingWith("stock/\\200");
+    }
 
-@Test
-void largestTransactionsCommit() {
-int written = client.transact(tx -> {
-tx.getPrefix("none/");
-IntStream.range(0, 127).forEach(i -> tx.put("k" + i, ""));
-return 127;
-});
-long found = client.transact(tx -> {
-tx.require(Condition.exists("k0"));
-long present = IntStream.range(0, 140).filter(i -> tx.get("k" + i).isPresent()).count();
-Checks.elsewhere(() -> client.put("unrelated", ""));
-return present;
-});
+    @Test
+    void largestTransactionsCommit() {
+        int written = client.transact(tx -> {
+            tx.getPrefix("none/");
+            IntStream.range(0, 127).forEach(i -> tx.put("k" + i, ""));
+            return 127;
+        });
+        long found = client.transact(tx -> {
+            tx.require(Condition.exists("k0"));
+            long present = IntStream.range(0, 140)
+                    .filter(i -> tx.get("k" + i).isPresent())
+                    .count();
+            Checks.elsewhere(() -> client.put("unrelated", ""));
+            return present;
+        });
 
-assertThat(found).isEqualTo(written);
-}
+        assertThat(found).isEqualTo(written);
+    }
 
-@Test
-void wholeStoreHasNoMarkersButTheBinaryKeysAfterThem() throws Exception {
-BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
-client.watchPrefix("", events::add);
+    @Test
+    void wholeStoreHasNoMarkersButTheBinaryKeysAfterThem() throws Exception {
+        BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
+        client.watchPrefix("", events::add);
 
-Counter.on(client, "n").increment();
-client.delete("n");
-assertThat(holds(Condition.absent("").forPrefix())).isTrue();
-Checks.putBytes(backend.endpoint(), "\u00fa");
-assertThat(holds(Condition.absent("").forPrefix())).isFalse();
-Counter.on(client, "n").increment();
+        Counter.on(client, "n").increment();
+        client.delete("n");
+        assertThat(holds(Condition.absent("").forPrefix())).isTrue();
+        Checks.putBytes(backend.endpoint(), "\u00fa");
+        assertThat(holds(Condition.absent("").forPrefix())).isFalse();
+        Counter.on(client, "n").increment();
 
-assertThat(client.count(Query.prefix(""))).isEqualTo(2);
-assertThat(client.scan("", 1)).extracting(entry -> entry.keyBytes()[0]).containsExactly((byte) 'n', (byte) 0xfa);
-assertThat(client.read(Query.prefix("").oldest(1))).extracting(entry -> entry.keyBytes()[0]).containsExactly((byte) 0xfa);
-assertThat(client.commit(Txn.of(Op.getPrefix(""))).reads().values().stream().flatMap(Optional::stream)).hasSize(2);
-assertThat(List.of(events.take().key(), events.take().key(), events.take().key(), events.take().key())).containsExactly("n", "n", "\uFFFD", "n");
-}
+        assertThat(client.count(Query.prefix(""))).isEqualTo(2);
+        assertThat(client.scan("", 1)).extracting(entry -> entry.keyBytes()[0]).containsExactly((byte) 'n', (byte)
+                0xfa);
+        assertThat(client.read(Query.prefix("").oldest(1)))
+                .extracting(entry -> entry.keyBytes()[0])
+                .containsExactly((byte) 0xfa);
+        assertThat(client.commit(Txn.of(Op.getPrefix(""))).reads().values().stream()
+                        .flatMap(Optional::stream))
+                .hasSize(2);
+        assertThat(List.of(
+                        events.take().key(),
+                        events.take().key(),
+                        events.take().key(),
+                        events.take().key()))
+                .containsExactly("n", "n", "\uFFFD", "n");
+    }
 
-@Test
-void userWithOnePrefixFindsNoMarkerThere() throws Exception {
-AuthAdmin admin = new AuthAdmin(backend.endpoint()).enable().logIn();
-try (RemoteClient app = MetaStore.remote(List.of(backend.endpoint())).credentials("app", AuthAdmin.PASSWORD).connect()) {
-Function<Transaction, Boolean> start = tx -> {
-tx.require(Condition.absent("a").forRangeTo("z"));
-tx.put("running/1", "me");
-return true;
-};
-if (backend.isEtcd()) {
-assertThatThrownBy(() -> app.transact(start)).hasMessageEndingWith("--prefix readwrite $'\\xf4\\x8f\\xbf\\xbfmetastore/'");
-admin.grantMarkers();
-}
+    @Test
+    void userWithOnePrefixFindsNoMarkerThere() throws Exception {
+        AuthAdmin admin = new AuthAdmin(backend.endpoint()).enable().logIn();
+        try (RemoteClient app = MetaStore.remote(List.of(backend.endpoint()))
+                .credentials("app", AuthAdmin.PASSWORD)
+                .connect()) {
+            Function<Transaction, Boolean> start = tx -> {
+                tx.require(Condition.absent("a").forRangeTo("z"));
+                tx.put("running/1", "me");
+                return true;
+            };
+            if (backend.isEtcd()) {
+                assertThatThrownBy(() -> app.transact(start))
+                        .hasMessageEndingWith("--prefix readwrite $'\\xf4\\x8f\\xbf\\xbfmetastore/'");
+                admin.grantMarkers();
+            }
 
-assertThat(app.transact(start)).isTrue();
+            assertThat(app.transact(start)).isTrue();
 
-assertThat(app.count(Query.range("a", "z"))).isEqualTo(1);
-assertRejected(Reason.PERMISSION_DENIED, () -> Counter.on(app, "zz").increment());
-assertRejected(Reason.PERMISSION_DENIED, () -> app.transact(tx -> {
-tx.put("zz", "v");
-return true;
-}));
-assertThat(Counter.on(app, "count").increment()).isEqualTo(1);
-}
-}
+            assertThat(app.count(Query.range("a", "z"))).isEqualTo(1);
+            assertRejected(Reason.PERMISSION_DENIED, () -> Counter.on(app, "zz").increment());
+            assertRejected(
+                    Reason.PERMISSION_DENIED,
+                    () -> app.transact(tx -> {
+                        tx.put("zz", "v");
+                        return true;
+                    }));
+            assertThat(Counter.on(app, "count").increment()).isEqualTo(1);
+        }
+    }
 
-@Test
+    @Test
     void semaphoreAdmitsTheLowestNumberOfPermitsInOrder() throws Exception {
         Lock first = client.acquirePermit("pool", 2);
         Lock second = client.acquirePermit("pool", 2);

@@ -1,9 +1,9 @@
 package io.metastore.embedded.client;
 
-import io.metastore.embedded.MetaStore;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.recipes.Claim;
 import io.metastore.embedded.recipes.Counter;
@@ -84,16 +84,21 @@ class TransactFaultsIT {
 
     private void runWithRelays(boolean etcd) throws Exception {
         List<RetryingProxy> proxies = new ArrayList<>();
-try (ModelCluster cluster = new ModelCluster(etcd)) {
-AuthAdmin admin = new AuthAdmin(cluster.members().get(0).url).enable();
-if (etcd) {
-admin.logIn().grantMarkers();
-}
-for (ModelCluster.Member member : cluster.members()) {
-proxies.add(new RetryingProxy(member.clientLink.endpoint()));
-}
-try (RemoteClient first = cluster.connect("app", true); RemoteClient second = MetaStore.remote(proxies.stream().map(RetryingProxy::endpoint).toArray(String[]::new)).credentials("app", AuthAdmin.PASSWORD).connect()) {
-AtomicInteger faults = new AtomicInteger();
+        try (ModelCluster cluster = new ModelCluster(etcd)) {
+            AuthAdmin admin = new AuthAdmin(cluster.members().get(0).url).enable();
+            if (etcd) {
+                admin.logIn().grantMarkers();
+            }
+            for (ModelCluster.Member member : cluster.members()) {
+                proxies.add(new RetryingProxy(member.clientLink.endpoint()));
+            }
+            try (RemoteClient first = cluster.connect("app", true);
+                    RemoteClient second = MetaStore.remote(proxies.stream()
+                                    .map(RetryingProxy::endpoint)
+                                    .toArray(String[]::new))
+                            .credentials("app", AuthAdmin.PASSWORD)
+                            .connect()) {
+                AtomicInteger faults = new AtomicInteger();
                 check(List.of(first, second), Integer.getInteger("transact.faults", 9), random -> {
                     int fault = faults.getAndIncrement();
                     if (fault % 3 == 2) {
@@ -106,13 +111,13 @@ AtomicInteger faults = new AtomicInteger();
                     Thread.sleep(fault % 3 * random.nextInt(200));
                     for (ModelCluster.Member member : cluster.members()) {
                         member.clientLink.disconnect();
-}
-});
-}
-assertThat(proxies).anyMatch(proxy -> proxy.repeatedTransactions() > 0);
-} finally {
-proxies.forEach(RetryingProxy::close);
-}
+                    }
+                });
+            }
+            assertThat(proxies).anyMatch(proxy -> proxy.repeatedTransactions() > 0);
+        } finally {
+            proxies.forEach(RetryingProxy::close);
+        }
     }
 
     private void check(List<MetaStoreClient> clients, int faults, Step fault) throws Exception {

@@ -1,14 +1,13 @@
 package io.metastore.embedded.metrics;
 
-import io.metastore.embedded.recipes.WorkQueue;
-import java.time.Duration;
-import io.metastore.embedded.recipes.Claim;
 import static io.metastore.embedded.Checks.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.RemoteClient;
+import io.metastore.embedded.recipes.Claim;
+import io.metastore.embedded.recipes.WorkQueue;
 import io.metastore.embedded.testing.Ports;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -21,6 +20,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,30 +46,36 @@ class MicrometerMetricsTest {
     private final MetricsSink sink = MicrometerMetrics.of(registry);
 
     @Test
-void queuePublishesItsBacklogUntilItIsClosed() throws Exception {
-try (MetaStore store = MetaStore.inMemory().metrics(sink).start()) {
-try (WorkQueue queue = WorkQueue.on(store.client(), "q/")) {
-queue.add("running");
-queue.add("bad");
-queue.add("delayed", Duration.ofDays(1));
-try (Claim running = queue.take()) {
-queue.consume(1, 2, job -> Long.parseLong(job.value()));
+    void queuePublishesItsBacklogUntilItIsClosed() throws Exception {
+        try (MetaStore store = MetaStore.inMemory().metrics(sink).start()) {
+            try (WorkQueue queue = WorkQueue.on(store.client(), "q/")) {
+                queue.add("running");
+                queue.add("bad");
+                queue.add("delayed", Duration.ofDays(1));
+                try (Claim running = queue.take()) {
+                    queue.consume(1, 2, job -> Long.parseLong(job.value()));
 
-await(() -> queueGauge("dead_letters") == 1 && count("metastore_queue_failures", "queue", "q/") == 2 && queueGauge("running_jobs") == 1 && queueGauge("oldest_job_seconds") > 0);
-assertThat(queueGauge("jobs")).isEqualTo(2);
-running.complete();
-}
-}
-assertThat(registry.find("metastore_queue_jobs").meters()).isEmpty();
-}
-}
+                    await(() -> queueGauge("dead_letters") == 1
+                            && count("metastore_queue_failures", "queue", "q/") == 2
+                            && queueGauge("running_jobs") == 1
+                            && queueGauge("oldest_job_seconds") > 0);
+                    assertThat(queueGauge("jobs")).isEqualTo(2);
+                    running.complete();
+                }
+            }
+            assertThat(registry.find("metastore_queue_jobs").meters()).isEmpty();
+        }
+    }
 
-private double queueGauge(String name) {
-return registry.get("metastore_queue_" + name).tag("queue", "q/").gauge().value();
-}
+    private double queueGauge(String name) {
+        return registry.get("metastore_queue_" + name)
+                .tag("queue", "q/")
+                .gauge()
+                .value();
+    }
 
-@Test
-void memberAndClientPublishUntilTheyAreClosed() throws Exception {
+    @Test
+    void memberAndClientPublishUntilTheyAreClosed() throws Exception {
         URI url = Ports.freeUrl();
         try (RemoteClient client = MetaStore.remote(List.of(url)).metrics(sink).connect()) {
             CompletableFuture<?> read = client.async().get("k");

@@ -1,39 +1,40 @@
 package io.metastore.embedded.recipes;
 
-import io.metastore.embedded.client.Lock;
-import io.metastore.embedded.MetaStore;
-import java.util.Collections;
-import java.util.concurrent.ExecutorCompletionService;
-import java.util.concurrent.CompletionService;
-import java.util.HashSet;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.CyclicBarrier;
-import java.util.Set;
-import java.util.stream.Stream;
-import java.util.concurrent.CountDownLatch;
-import io.metastore.embedded.client.RemoteClient;
-import java.util.concurrent.Semaphore;
-import java.util.stream.IntStream;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.embedded.Checks;
+import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.Lock;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.Query;
+import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.embedded.testing.TestCluster;
+import java.net.URI;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,149 +89,159 @@ class QueueAndCacheTest {
     }
 
     @Test
-void closingAQueueFailsItsWaitingCallsAndReturnsClosedClaims() throws Exception {
-WorkQueue queue = WorkQueue.on(client, "q/", LONG);
-queue.add("job");
-Claim claim = queue.take();
-Future<Claim> waiting = threads.submit(queue::take);
+    void closingAQueueFailsItsWaitingCallsAndReturnsClosedClaims() throws Exception {
+        WorkQueue queue = WorkQueue.on(client, "q/", LONG);
+        queue.add("job");
+        Claim claim = queue.take();
+        Future<Claim> waiting = threads.submit(queue::take);
 
-queue.close();
+        queue.close();
 
-assertRejected(Reason.CLOSED, waiting::get);
-assertThat(claim.isHeld()).isTrue();
-claim.close();
-await(() -> client.count(Query.prefix("q/idle/")) == 0);
-assertThat(client.scan("q/")).extracting(KeyValue::key).containsExactly("q/jobs/" + claim.id(), "q/state/" + claim.id());
-}
+        assertRejected(Reason.CLOSED, waiting::get);
+        assertThat(claim.isHeld()).isTrue();
+        claim.close();
+        await(() -> client.count(Query.prefix("q/idle/")) == 0);
+        assertThat(client.scan("q/"))
+                .extracting(KeyValue::key)
+                .containsExactly("q/jobs/" + claim.id(), "q/state/" + claim.id());
+    }
 
-@Test
-void closingWorkersLetsTheRunningJobFinishAndStartsNoOther() throws Exception {
-CountDownLatch started = new CountDownLatch(1);
-CountDownLatch finish = new CountDownLatch(1);
-try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
-queue.add("running");
-Workers workers = queue.consume(2, job -> {
-started.countDown();
-finish.await();
-});
-started.await();
-Thread closing = new Thread(workers::close);
-closing.start();
-await(() -> closing.getState() == Thread.State.TIMED_WAITING);
-finish.countDown();
-closing.join();
-assertThat(queue.size()).isZero();
+    @Test
+    void closingWorkersLetsTheRunningJobFinishAndStartsNoOther() throws Exception {
+        CountDownLatch started = new CountDownLatch(1);
+        CountDownLatch finish = new CountDownLatch(1);
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
+            queue.add("running");
+            Workers workers = queue.consume(2, job -> {
+                started.countDown();
+                finish.await();
+            });
+            started.await();
+            Thread closing = new Thread(workers::close);
+            closing.start();
+            await(() -> closing.getState() == Thread.State.TIMED_WAITING);
+            finish.countDown();
+            closing.join();
+            assertThat(queue.size()).isZero();
 
-queue.add("later");
-assertThat(queue.take()).extracting(Claim::value, Claim::attempt).containsExactly("later", 1);
-}
-}
+            queue.add("later");
+            assertThat(queue.take()).extracting(Claim::value, Claim::attempt).containsExactly("later", 1);
+        }
+    }
 
-@Test
-void idlePollsWriteNothing() throws Exception {
-try (WorkQueue first = WorkQueue.on(client, "q/", LONG); WorkQueue second = WorkQueue.on(client, "q/", LONG)) {
-while (client.count(Query.prefix("q/idle/")) < 2) {
-first.poll(Duration.ofMillis(10));
-second.poll(Duration.ofMillis(10));
-}
-long revision = client.admin().status().revision();
-for (int i = 0; i < 10; i++) {
-first.poll(Duration.ofMillis(10));
-second.poll(Duration.ofMillis(10));
-}
-assertThat(client.admin().status().revision()).isEqualTo(revision);
-}
-}
+    @Test
+    void idlePollsWriteNothing() throws Exception {
+        try (WorkQueue first = WorkQueue.on(client, "q/", LONG);
+                WorkQueue second = WorkQueue.on(client, "q/", LONG)) {
+            while (client.count(Query.prefix("q/idle/")) < 2) {
+                first.poll(Duration.ofMillis(10));
+                second.poll(Duration.ofMillis(10));
+            }
+            long revision = client.admin().status().revision();
+            for (int i = 0; i < 10; i++) {
+                first.poll(Duration.ofMillis(10));
+                second.poll(Duration.ofMillis(10));
+            }
+            assertThat(client.admin().status().revision()).isEqualTo(revision);
+        }
+    }
 
-@Test
-void busyConsumersClaimAJobInAboutOneRequestAndReceiveItsValueOnce() throws Exception {
-int jobs = 300;
-int valueBytes = 50_000;
-URI endpoint = cluster.clientEndpoints().get(0);
-try (RemoteClient remote = MetaStore.connect(List.of(endpoint))) {
-Semaphore done = new Semaphore(0);
-CountDownLatch filled = new CountDownLatch(1);
-List<WorkQueue> queues = Stream.generate(() -> WorkQueue.on(remote, "q/", LONG)).limit(16).toList();
-queues.forEach(queue -> queue.consume(1, job -> {
-filled.await();
-job.complete();
-done.release();
-}));
-await(() -> client.count(Query.prefix("q/idle/")) == queues.size());
-IntStream.range(0, jobs).forEach(id -> client.put("q/jobs/" + id, new byte[valueBytes]));
-int before = transactions();
-filled.countDown();
-done.acquire(jobs);
+    @Test
+    void busyConsumersClaimAJobInAboutOneRequestAndReceiveItsValueOnce() throws Exception {
+        int jobs = 300;
+        int valueBytes = 50_000;
+        URI endpoint = cluster.clientEndpoints().get(0);
+        try (RemoteClient remote = MetaStore.connect(List.of(endpoint))) {
+            Semaphore done = new Semaphore(0);
+            CountDownLatch filled = new CountDownLatch(1);
+            List<WorkQueue> queues = Stream.generate(() -> WorkQueue.on(remote, "q/", LONG))
+                    .limit(16)
+                    .toList();
+            queues.forEach(queue -> queue.consume(1, job -> {
+                filled.await();
+                job.complete();
+                done.release();
+            }));
+            await(() -> client.count(Query.prefix("q/idle/")) == queues.size());
+            IntStream.range(0, jobs).forEach(id -> client.put("q/jobs/" + id, new byte[valueBytes]));
+            int before = transactions();
+            filled.countDown();
+            done.acquire(jobs);
 
-assertThat(transactions() - before).isLessThan(3 * jobs);
-assertThat(Checks.metric(endpoint, "etcd_network_client_grpc_sent_bytes_total", "")).isLessThan(2 * jobs * valueBytes);
-queues.forEach(WorkQueue::close);
-}
-}
+            assertThat(transactions() - before).isLessThan(3 * jobs);
+            assertThat(Checks.metric(endpoint, "etcd_network_client_grpc_sent_bytes_total", ""))
+                    .isLessThan(2 * jobs * valueBytes);
+            queues.forEach(WorkQueue::close);
+        }
+    }
 
-@Test
-void threadsOnOneKeyAllFinishWithFewCommits() throws Exception {
-int count = 500;
-CyclicBarrier together = new CyclicBarrier(count);
-Counter counter = Counter.on(client, "n");
-AtomicInteger runs = new AtomicInteger();
-List<Future<Long>> results = threads.invokeAll(Collections.nCopies(count, () -> {
-together.await();
-return client.transact(tx -> {
-runs.incrementAndGet();
-return counter.increment(tx);
-});
-}));
+    @Test
+    void threadsOnOneKeyAllFinishWithFewCommits() throws Exception {
+        int count = 500;
+        CyclicBarrier together = new CyclicBarrier(count);
+        Counter counter = Counter.on(client, "n");
+        AtomicInteger runs = new AtomicInteger();
+        List<Future<Long>> results = threads.invokeAll(Collections.nCopies(count, () -> {
+            together.await();
+            return client.transact(tx -> {
+                runs.incrementAndGet();
+                return counter.increment(tx);
+            });
+        }));
 
-Set<Long> numbers = new HashSet<>();
-for (Future<Long> result : results) {
-numbers.add(result.get());
-}
-assertThat(numbers).hasSize(count);
-assertThat(runs).hasValueLessThan(3 * count);
-}
+        Set<Long> numbers = new HashSet<>();
+        for (Future<Long> result : results) {
+            numbers.add(result.get());
+        }
+        assertThat(numbers).hasSize(count);
+        assertThat(runs).hasValueLessThan(3 * count);
+    }
 
-@Test
-void releasedPermitWakesFewWaiters() throws Exception {
-URI endpoint = cluster.clientEndpoints().get(0);
-Lock first = client.withLockTtl(LONG).acquirePermit("p", 2);
-client.withLockTtl(LONG).acquirePermit("p", 2);
-CompletionService<Lock> waiters = new ExecutorCompletionService<>(threads);
-IntStream.range(0, 30).forEach(i -> waiters.submit(() -> client.withLockTtl(LONG).acquirePermit("p", 2)));
-await(() -> Checks.watchers(cluster.leader()) == 2 + 2 * 30);
-int before = Checks.metric(endpoint, "etcd_debugging_mvcc_events_total", "");
+    @Test
+    void releasedPermitWakesFewWaiters() throws Exception {
+        URI endpoint = cluster.clientEndpoints().get(0);
+        Lock first = client.withLockTtl(LONG).acquirePermit("p", 2);
+        client.withLockTtl(LONG).acquirePermit("p", 2);
+        CompletionService<Lock> waiters = new ExecutorCompletionService<>(threads);
+        IntStream.range(0, 30)
+                .forEach(i -> waiters.submit(() -> client.withLockTtl(LONG).acquirePermit("p", 2)));
+        await(() -> Checks.watchers(cluster.leader()) == 2 + 2 * 30);
+        int before = Checks.metric(endpoint, "etcd_debugging_mvcc_events_total", "");
 
-first.close();
-waiters.take().get();
+        first.close();
+        waiters.take().get();
 
-assertThat(Checks.metric(endpoint, "etcd_debugging_mvcc_events_total", "") - before).isLessThanOrEqualTo(3);
-}
+        assertThat(Checks.metric(endpoint, "etcd_debugging_mvcc_events_total", "") - before)
+                .isLessThanOrEqualTo(3);
+    }
 
-@Test
-void periodicTaskRunsOnOneInstanceAndAgainIfThatFails() throws Exception {
-Duration century = Duration.ofDays(36_500);
-AtomicInteger runs = new AtomicInteger();
-Runnable task = () -> {
-if (runs.incrementAndGet() == 1) {
-throw new IllegalStateException("expected by the test");
-}
-};
-Lock crashed = client.withLockTtl(LONG).lock("report");
-List<PeriodicTask> instances = Stream.generate(() -> PeriodicTask.start(client, "report", century, task)).limit(3).toList();
-await(() -> client.count(Query.prefix("report/")) == 4);
-assertThat(runs).hasValue(0);
+    @Test
+    void periodicTaskRunsOnOneInstanceAndAgainIfThatFails() throws Exception {
+        Duration century = Duration.ofDays(36_500);
+        AtomicInteger runs = new AtomicInteger();
+        Runnable task = () -> {
+            if (runs.incrementAndGet() == 1) {
+                throw new IllegalStateException("expected by the test");
+            }
+        };
+        Lock crashed = client.withLockTtl(LONG).lock("report");
+        List<PeriodicTask> instances = Stream.generate(() -> PeriodicTask.start(client, "report", century, task))
+                .limit(3)
+                .toList();
+        await(() -> client.count(Query.prefix("report/")) == 4);
+        assertThat(runs).hasValue(0);
 
-crashed.close();
-await(() -> client.get("report").isPresent() && client.count(Query.prefix("report/")) == 0);
-instances.forEach(PeriodicTask::close);
-assertThat(runs).hasValue(2);
+        crashed.close();
+        await(() -> client.get("report").isPresent() && client.count(Query.prefix("report/")) == 0);
+        instances.forEach(PeriodicTask::close);
+        assertThat(runs).hasValue(2);
 
-try (PeriodicTask often = PeriodicTask.start(client, "report", Duration.ofMillis(20), task)) {
-await(() -> runs.get() > 5 && !often.whenClosed().isDone());
-}
-}
+        try (PeriodicTask often = PeriodicTask.start(client, "report", Duration.ofMillis(20), task)) {
+            await(() -> runs.get() > 5 && !often.whenClosed().isDone());
+        }
+    }
 
-@Test
+    @Test
     void jobThatAddsItsOwnIdAgainGoesToTheEnd() throws Exception {
         try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
             client.put("q/jobs/again", "");

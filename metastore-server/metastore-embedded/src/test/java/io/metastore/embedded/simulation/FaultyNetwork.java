@@ -1,6 +1,5 @@
 package io.metastore.embedded.simulation;
 
-import io.metastore.internal.remote.CallException;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -15,6 +14,7 @@ import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.internal.Clients;
 import io.metastore.embedded.internal.calls.ClientRuntime;
+import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.Idempotence;
 import io.metastore.internal.remote.Route;
 import io.metastore.internal.remote.Router;
@@ -54,7 +54,7 @@ final class FaultyNetwork {
     private final Runnable meanwhile;
     private final List<Supplier<Object>> delayed = new ArrayList<>();
     private volatile boolean healed;
-private volatile boolean disconnected;
+    private volatile boolean disconnected;
     private volatile int finalErrors;
 
     /** @param meanwhile runs while a client waits for a response, and so pauses that client */
@@ -83,9 +83,9 @@ private volatile boolean disconnected;
             @Override
             public Route route() {
                 if (disconnected) {
-throw CallException.unavailable("connection refused", CallException.Stage.NOT_SENT);
-}
-return () -> channel;
+                    throw CallException.unavailable("connection refused", CallException.Stage.NOT_SENT);
+                }
+                return () -> channel;
             }
 
             @Override
@@ -107,10 +107,10 @@ return () -> channel;
     }
 
     void disconnect() {
-disconnected = true;
-}
+        disconnected = true;
+    }
 
-synchronized void dropDelayedCopies() {
+    synchronized void dropDelayedCopies() {
         delayed.clear();
     }
 

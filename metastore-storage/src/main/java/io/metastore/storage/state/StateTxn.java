@@ -158,9 +158,22 @@ public final class StateTxn {
     }
 
     /**
+     * A skipped revision counts as compacted. Members of level 5 apply a transaction that reads one, so beside them it takes effect, and
+     * has no response.
+     */
+    Optional<EtcdError> refusalOfSkipped(RangeRequest range) {
+        return gaps().contains(range.getRevision()) && members.levelNow() >= FeatureLevel.RESERVED_KEYS
+                ? Optional.of(EtcdError.COMPACTED)
+                : Optional.empty();
+    }
+
+    /**
      * Executes a range operation of a transaction.
      */
     ResponseBody range(RangeRequest range) {
+        if (gaps().contains(range.getRevision())) {
+            responseFailure = responseNotNeeded; // see refusalOfSkipped
+        }
         return buildResponse(() -> keys.range(RangeQuery.fromRequest(range)).body());
     }
 

@@ -36,7 +36,8 @@ final class TxnEvaluator {
             Optional<EtcdError> refusal =
                     switch (op.getRequestCase()) {
                         case REQUEST_RANGE ->
-                            refusal(op.getRequestRange(), state.keys().revision(), state.compactedRevision());
+                            refusal(op.getRequestRange(), state.keys().revision(), state.compactedRevision())
+                                    .or(() -> state.refusalOfSkipped(op.getRequestRange()));
                         case REQUEST_PUT -> state.refusal(op.getRequestPut());
                         case REQUEST_TXN -> refusal(nested.next(), state);
                         case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> Optional.empty();

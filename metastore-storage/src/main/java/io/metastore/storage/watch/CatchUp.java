@@ -224,11 +224,11 @@ final class CatchUp {
         long bytes = 0;
         for (Map.Entry<GroupKey, List<Watcher>> entry : watchers.entrySet()) {
             List<WatchEvent> events = found.getOrDefault(entry.getKey(), List.of());
-            boolean prevKv = entry.getKey().filter().prevKv();
+            WatchFilter.Payload payload = entry.getKey().filter().payload();
             List<Watcher> readers = entry.getValue();
             // Where very many ranges overlap, a copy of the events for each would not fit the heap.
             int sharers = bytes < MAX_IN_FLIGHT_BYTES ? readers.size() : 1;
-            Iterator<EventBlock> cut = EventBlock.cut(events, prevKv, history, maxReplyBytes, sharers, false);
+            Iterator<EventBlock> cut = EventBlock.cut(events, payload, history, maxReplyBytes, sharers, false);
             List<EventBlock> blocks = new ArrayList<>(1);
             cut.forEachRemaining(blocks::add);
             for (EventBlock block : blocks) {

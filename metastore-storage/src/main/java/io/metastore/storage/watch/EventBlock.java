@@ -66,7 +66,12 @@ final class EventBlock {
      * @param live whether these watchers are synced, and so receive one response per revision
      */
     static Iterator<EventBlock> cut(
-            List<WatchEvent> events, boolean prevKv, WatchHistory history, int maxBytes, int readers, boolean live) {
+            List<WatchEvent> events,
+            WatchFilter.Payload payload,
+            WatchHistory history,
+            int maxBytes,
+            int readers,
+            boolean live) {
         return new Iterator<>() {
             private int start;
             /**
@@ -93,7 +98,7 @@ final class EventBlock {
                         revisionStart = i;
                     }
                     if (i - start == encoded.size()) {
-                        encoded.add(event.encoded(prevKv, history));
+                        encoded.add(event.encoded(payload, history));
                     }
                     bytes += encoded.get(i - start).length;
                     if (bytes > maxBytes && start < revisionStart) {

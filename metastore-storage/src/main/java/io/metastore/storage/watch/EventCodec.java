@@ -1,6 +1,10 @@
 package io.metastore.storage.watch;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import io.metastore.api.Reserved;
+import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.mvcc.Change;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,8 +22,32 @@ final class EventCodec {
 
     private EventCodec() {}
 
+    static byte[] encodeWithoutLargeValue(Change change) {
+        if (change.tombstone()) {
+            return encode(change, null);
+        }
+        try {
+            CodedInputStream stored =
+                    UnsafeByteOperations.unsafeWrap(change.keyValue()).newCodedInput();
+            stored.enableAliasing(true); // so that the value is not copied
+            KeyValue entry = KeyValue.parseFrom(stored);
+            return encode(
+                    change,
+                    entry.getValue().size() <= Reserved.MAX_VALUE_BYTES
+                            ? change.keyValue()
+                            : entry.toBuilder().clearValue().build().toByteArray(),
+                    null);
+        } catch (IOException corrupt) {
+            throw new UncheckedIOException(corrupt);
+        }
+    }
+
     static byte[] encode(Change change, byte @Nullable [] previous) {
-        int kv = change.tombstone() ? deletedKeySize(change) : change.keyValue().length;
+        return encode(change, change.keyValue(), previous);
+    }
+
+    private static byte[] encode(Change change, byte[] keyValue, byte @Nullable [] previous) {
+        int kv = change.tombstone() ? deletedKeySize(change) : keyValue.length;
         int event = (change.tombstone() ? 2 : 0) + bytesFieldSize(kv);
         if (previous != null) {
             event += bytesFieldSize(previous.length);
@@ -36,7 +64,7 @@ final class EventCodec {
             if (change.tombstone()) {
                 writeDeletedKey(out, change);
             } else {
-                out.writeRawBytes(change.keyValue());
+                out.writeRawBytes(keyValue);
             }
             if (previous != null) {
                 writeLengthPrefix(out, PREV_KV_TAG, previous.length);

@@ -220,7 +220,7 @@ final class EventLoopWatches implements Runnable {
     }
 
     private long offer(WatcherGroup group, List<WatchEvent> events) {
-        boolean prevKv = group.filter().prevKv();
+        WatchFilter.Payload payload = group.filter().payload();
         long first = events.get(0).revision();
         long queuedEvents = 0;
         for (int slot = group.size() - 1; slot >= 0; slot--) {
@@ -230,7 +230,7 @@ final class EventLoopWatches implements Runnable {
             }
         }
         Iterator<EventBlock> blocks =
-                EventBlock.cut(events, prevKv, history, config.maxReplyBytes(), group.size(), true);
+                EventBlock.cut(events, payload, history, config.maxReplyBytes(), group.size(), true);
         // Stop encoding once no watcher accepts more.
         boolean taken = true;
         while (taken && blocks.hasNext()) {

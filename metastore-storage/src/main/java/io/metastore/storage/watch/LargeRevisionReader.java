@@ -144,7 +144,9 @@ final class LargeRevisionReader {
     }
 
     private void add(Read read, Change change, WatchFilter filter, List<byte[]> events) {
-        byte[] event = EventCodec.encode(change, filter.prevKv() ? history.keyValueBefore(change) : null);
+        byte[] event = filter.payload() == WatchFilter.Payload.SMALL_VALUE
+                ? EventCodec.encodeWithoutLargeValue(change)
+                : EventCodec.encode(change, filter.prevKv() ? history.keyValueBefore(change) : null);
         events.add(event);
         read.bytes += EVENT_BYTES + event.length;
     }

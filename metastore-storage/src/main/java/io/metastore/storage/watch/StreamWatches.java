@@ -1,6 +1,7 @@
 package io.metastore.storage.watch;
 
 import com.google.protobuf.ByteString;
+import io.metastore.api.Reserved;
 import io.metastore.api.WatchCancelReason;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.storage.mvcc.KeyRange;
@@ -118,7 +119,10 @@ public final class StreamWatches {
             puts &= filter != WatchCreateRequest.FilterType.NOPUT;
             deletes &= filter != WatchCreateRequest.FilterType.NODELETE;
         }
-        return new WatchFilter(range, puts, deletes, request.getPrevKv());
+        WatchFilter.Payload single = request.getFiltersValueList().contains(Reserved.OMIT_LARGE_VALUES)
+                ? WatchFilter.Payload.SMALL_VALUE
+                : WatchFilter.Payload.VALUE;
+        return new WatchFilter(range, puts, deletes, request.getPrevKv() ? WatchFilter.Payload.WITH_PREVIOUS : single);
     }
 
     private long unusedId() {

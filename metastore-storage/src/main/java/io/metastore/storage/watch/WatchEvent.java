@@ -45,8 +45,12 @@ final class WatchEvent {
     }
 
     /** The field {@code events} of a watch response, tag and length included. */
-    byte[] encoded(boolean prevKv, WatchHistory history) {
-        return prevKv ? encodedWithPrevious(history) : encodedPlain();
+    byte[] encoded(WatchFilter.Payload payload, WatchHistory history) {
+        return switch (payload) {
+            case VALUE -> encodedPlain();
+            case WITH_PREVIOUS -> encodedWithPrevious(history);
+            case SMALL_VALUE -> EventCodec.encodeWithoutLargeValue(change);
+        };
     }
 
     private byte[] encodedPlain() {

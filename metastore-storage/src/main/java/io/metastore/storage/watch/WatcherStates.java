@@ -158,7 +158,7 @@ final class WatcherStates {
     }
 
     private Iterator<EventBlock> encode(Watcher watcher, List<WatchEvent> events, boolean live) {
-        return EventBlock.cut(events, watcher.filter().prevKv(), history, maxReplyBytes, 1, live);
+        return EventBlock.cut(events, watcher.filter().payload(), history, maxReplyBytes, 1, live);
     }
 
     /**

@@ -18,22 +18,25 @@ class WatchEventTest {
         WatchEvent small = deletionOf("1");
         WatchEvent large = deletionOf("v".repeat(100_000));
 
-        assertThat(small.encoded(true, history)).isSameAs(small.encoded(true, history));
-        byte[] waiting = large.encoded(true, history);
-        assertThat(large.encoded(true, history)).hasSizeGreaterThan(100_000).isSameAs(waiting);
+        assertThat(small.encoded(WatchFilter.Payload.WITH_PREVIOUS, history))
+                .isSameAs(small.encoded(WatchFilter.Payload.WITH_PREVIOUS, history));
+        byte[] waiting = large.encoded(WatchFilter.Payload.WITH_PREVIOUS, history);
+        assertThat(large.encoded(WatchFilter.Payload.WITH_PREVIOUS, history))
+                .hasSizeGreaterThan(100_000)
+                .isSameAs(waiting);
     }
 
     /** Otherwise the thousand recent events that each delivery thread caches could fill the heap. */
     @Test
     void largePreviousValueIsReleasedAfterDelivery() {
         WatchEvent large = deletionOf("v".repeat(100_000));
-        WeakReference<byte[]> encoding = new WeakReference<>(large.encoded(true, history));
+        WeakReference<byte[]> encoding = new WeakReference<>(large.encoded(WatchFilter.Payload.WITH_PREVIOUS, history));
 
         for (int i = 0; i < 100 && encoding.get() != null; i++) {
             System.gc();
         }
 
         assertThat(encoding.get()).isNull();
-        assertThat(large.encoded(true, history)).hasSizeGreaterThan(100_000);
+        assertThat(large.encoded(WatchFilter.Payload.WITH_PREVIOUS, history)).hasSizeGreaterThan(100_000);
     }
 }

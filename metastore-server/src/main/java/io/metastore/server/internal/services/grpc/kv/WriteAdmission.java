@@ -95,19 +95,16 @@ public final class WriteAdmission {
     }
 
     private <C extends Command> void admitNow(C command, Consumer<C> validate, Answer answer, Responder responder) {
+        if (space.refusesJob(command)) {
+            throw EtcdError.NO_SPACE.exception();
+        }
         if (!space.fits(command)) {
             // Responds after the alarm is committed, so that the client sees it when it lists alarms.
             space.raise().whenComplete((committed, failure) -> answer.fail(EtcdError.NO_SPACE.exception()));
             return;
         }
         validate.accept(command);
-        Write write = new Write(command, answer, responder);
-        AuthState auth = access.state();
-        if (auth.enabled()) {
-            write.authorize(auth);
-        } else {
-            write.reserveResponse(command);
-        }
+        new Write(command, answer, responder).authorize(access.state());
     }
 
     private static @Nullable EtcdError refusal(AuthState auth, Command.Asked asked) {
@@ -149,12 +146,13 @@ public final class WriteAdmission {
          * out of the log. A stale JWT fails here.
          */
         void authorize(AuthState auth) {
-            identifiedBy = auth;
-            Command.Asked asked = new Command.Asked(answer.caller(access, auth), command);
-            if (refusal(auth, asked) == null) {
-                reserveResponse(asked);
-            } else if (proposer.isTooLarge(asked)) {
-                reserveCopies(asked);
+            identifiedBy = auth.enabled() ? auth : null;
+            Command proposed = auth.enabled() ? new Command.Asked(answer.caller(access, auth), command) : command;
+            if (proposer.isTooLarge(proposed)) {
+                throw EtcdError.REQUEST_TOO_LARGE.exception();
+            }
+            if (!(proposed instanceof Command.Asked asked) || refusal(auth, asked) == null) {
+                reserveResponse(proposed);
             } else {
                 // This member may not have applied the grant yet.
                 gate.linearizable(() -> runOrFail(answer, this::authorizeWhenCurrent), answer::fail);
@@ -174,8 +172,8 @@ public final class WriteAdmission {
             }
         }
 
-        void reserveResponse(Command proposed) {
-            if (!ResponseForecast.isNeeded(command) || proposer.isTooLarge(proposed)) {
+        private void reserveResponse(Command proposed) {
+            if (!ResponseForecast.isNeeded(command)) {
                 reserveCopies(proposed);
                 return;
             }
@@ -200,9 +198,6 @@ public final class WriteAdmission {
             if (copiedBytes == 0) {
                 propose(proposed);
                 return;
-            }
-            if (proposer.isTooLarge(proposed)) {
-                throw EtcdError.REQUEST_TOO_LARGE.exception(); // a failed proposal would reject the waiting commands
             }
             copies.reserve(proposed).whenComplete((reserved, failure) -> {
                 if (failure == null) {

@@ -78,8 +78,9 @@ public final class Checks {
             return new String(body.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> line.startsWith(metric))
-                    .mapToInt(line ->
-                            line.contains(label) ? Integer.parseInt(line.substring(line.lastIndexOf(' ') + 1)) : 0)
+                    .mapToInt(line -> line.contains(label)
+                            ? (int) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1))
+                            : 0)
                     .reduce(Integer::sum)
                     .orElseThrow();
         } catch (IOException failure) {

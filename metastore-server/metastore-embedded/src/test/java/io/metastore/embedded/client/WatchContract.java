@@ -86,8 +86,8 @@ abstract class WatchContract {
 
     @Test
     void resumesWithinAFragmentedRevision() throws Exception {
-        List<String> names = IntStream.range(100, 180).mapToObj(i -> "k" + i).toList();
-        names.forEach(name -> backend.direct().put(name + "-".repeat(100_000), ""));
+        List<String> names = IntStream.range(100, 240).mapToObj(i -> "k" + i).toList();
+        names.forEach(name -> backend.direct().put(name + "-".repeat(60_000), ""));
         CompletableFuture<Void> restarted = new CompletableFuture<>();
         List<String> seen = new CopyOnWriteArrayList<>();
         client.watchPrefix("k", event -> {

@@ -159,7 +159,7 @@ final class FaultyNetwork {
             }
             copy = delayed.remove(random.nextInt(delayed.size()));
         }
-        copy.get();
+        var unused = copy.get();
         return true;
     }
 

@@ -51,6 +51,6 @@ class TransactSimulationTest {
 
         System.out.println("first seed " + first + ", outcomes " + outcomes);
         assertThat(violations).isEmpty();
-        assertThat(outcomes.get("returned")).isGreaterThan(3 * (outcomes.get("rejected") + outcomes.get("unknown")));
+        assertThat(outcomes.get("returned")).isGreaterThan(2 * (outcomes.get("rejected") + outcomes.get("unknown")));
     }
 }

@@ -16,7 +16,7 @@ public record Rpc(ClientRuntime runtime, Invoker invoker) {
         return call(method, request, failure -> {});
     }
 
-    /** @param onFailure receives the failure before it is converted */
+    /** Also passes a failure to {@code onFailure}, before it is converted. */
     public <Q, R> CompletableFuture<R> call(
             MethodDescriptor<Q, R> method, Q request, Consumer<CallException> onFailure) {
         CompletableFuture<R> result = new CompletableFuture<>();

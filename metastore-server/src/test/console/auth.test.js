@@ -101,13 +101,12 @@ test("an edit survives the end of its token and is audited", async (t) => {
   // This invalidates the token with the same error as its expiry.
   await member.call("auth/user/changepw", { name: "alice", password: PASSWORD });
   await click(page.getByRole("dialog", { name: "Log in" }), "Cancel");
-  // The page polls on, but leaves the draft within reach.
-  for (let i = 0; i < 2; i++) await page.waitForResponse("**/api/key");
-  assert.equal(await page.getByRole("dialog").count(), 1);
-  await click(page, "Save");
+  await expectText(page, "You are not logged in");
+  assert.equal(await page.locator("dialog").count(), 0);
+  await click(page, "Retry");
   await expectText(page, "Your session has expired");
   await logIn(page, "alice", PASSWORD);
-  await expectNoText(page, "Edit key");
+  await submit(page, "Save");
   assert.equal((await member.get("/team/a/config")).value, base64("draft"));
   await eventually(() =>
     assert.match(member.read("audit.log"), /"user":"alice".*"via":"console".*Txn.*team\/a\/config/),
@@ -138,6 +137,7 @@ test("a new password interrupts a watch, which resumes after a login", async (t)
   await member.put("/team/a/new", "after the change");
   await expectText(page, "Your session has expired");
   assert.equal(await page.getByText("after the change").count(), 0);
+  await screenshot(page, "expired");
   await logIn(page, "alice", PASSWORD);
   await expectText(page, "after the change");
 });
@@ -148,7 +148,7 @@ test("another user's login clears the page of the previous one", async (t) => {
   await expectText(page, "/team/a/config");
   await member.call("auth/user/changepw", { name: "alice", password: PASSWORD });
   await logIn(page, "reader", PASSWORD);
-  await expectText(page, "permission denied");
+  await expectText(page, "Start a watch");
   assert.equal(await page.getByText("/team/a/config").count(), 0);
 });
 

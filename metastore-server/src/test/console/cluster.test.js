@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { click, expectNoText, expectText, fill, logIn, open, screenshot } from "./support/browser.js";
+import { click, expectNoText, expectText, fill, logIn, open, screenshot, submit } from "./support/browser.js";
 import { base64, eventually, Member } from "./support/member.js";
 
 const cluster = await Promise.all(["meta-1", "meta-2", "meta-3"].map((name) => Member.create(name)));
@@ -83,6 +83,20 @@ test("a key links to its lease, whose list can be searched and drops deleted key
   assert.equal(await page.getByRole("timer").count(), 1);
 });
 
+test("a lease is found by its decimal ID", async (t) => {
+  for (const ID of ["-5000", "4096"]) await member.call("lease/grant", { ID, TTL: 600 });
+  const page = await open(t, member, "leases?id=9223372036854775001");
+  await expectText(region(page, "Keys of lease 7ffffffffffffcd9"), "/sessions/worker-1");
+  // 32 is both a decimal ID and a part of a hex ID.
+  const matches = { 4096: ["1000"], "-5000": ["ffffffffffffec78"], 32: ["20", "32"], "0x32": ["32"] };
+  for (const [text, ids] of Object.entries(matches)) {
+    await fill(page, "Lease ID", text);
+    await click(page, "Search");
+    const expected = ids.map((id) => id.padStart(16, "0"));
+    await eventually(async () => assert.deepEqual(await page.locator(".leases code").allTextContents(), expected));
+  }
+});
+
 test("enabling auth keeps a draft, and a logout ends a duplicated tab's token on all members", async (t) => {
   const page = await open(t, member, "keys");
   await click(page, "New key");
@@ -95,6 +109,8 @@ test("enabling auth keeps a draft, and a logout ends a duplicated tab's token on
   t.after(() => member.call("auth/disable", {}, admin));
   await click(page, "Save");
   await logIn(page, "root", "secret");
+  await expectText(page, "the change was not applied");
+  await submit(page, "Save");
   await expectText(page.locator("pre"), "before auth");
 
   const token = await page.evaluate(() => sessionStorage.getItem("metastore-token"));
@@ -145,5 +161,8 @@ test("the overview and a watch report the loss of a member, the quorum and their
   await expectText(watching.getByRole("status"), "Stale");
   await member.destroy();
   await expectText(page.getByRole("alert"), "The member did not respond");
+  await expectText(page.getByRole("row", { name: "meta-1" }), "No response");
+  await expectText(region(page, "Leader"), "Alarms unknown");
+  assert.doesNotMatch(await page.locator("tbody").textContent(), /Follower|Leader/);
   await screenshot(page, "outage");
 });

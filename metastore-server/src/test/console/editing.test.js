@@ -109,3 +109,20 @@ test("nginx with the manual's configuration carries a watch and a large value, a
   await submit(page, "Restore");
   await assertStored("large", large);
 });
+
+test("an oversized save names the limit, and keeps the draft", async (t) => {
+  const page = await edit(t, "oversized", "");
+  // These exceed the limits of the request, of the gRPC message and of the HTTP body.
+  for (const mebibytes of [1.6, 2.1, 3]) {
+    await page.getByLabel("Value", { exact: true }).evaluate(
+      (area, length) => {
+        area.style.display = "none"; // Its layout would take seconds.
+        area.value = "x".repeat(length);
+      },
+      mebibytes * 2 ** 20,
+    );
+    await click(page, "Save");
+    await expectText(page, `has ${mebibytes.toFixed(1)} MiB, which is more than the member's --max-request-bytes`);
+  }
+  await assertStored("oversized", "original");
+});

@@ -285,3 +285,84 @@ test("invisible characters in a value are shown, and survive an edit", async (t)
   await submit(page, "Save");
   await assertStored("amount", '{"pay":"\u202e0010"}');
 });
+
+const namesInTree = (page, level) => page.getByRole("treeitem", { level }).locator("code").allTextContents();
+
+test("names that differ only in spaces look different", async (t) => {
+  await member.putAll(["/spaces/ a", "/spaces/a", "/spaces/a ", "/spaces/a  b", "/spaces/a b"]);
+  const page = await openKey(t, "/spaces/a ");
+  await page.getByRole("heading", { name: String.raw`/spaces/a\x20` }).waitFor();
+  await page.getByRole("treeitem", { selected: true }).waitFor();
+  assert.deepEqual(await namesInTree(page, 3), ["\\x20a", "a", "a\\x20", "a\\x20\\x20b", "a b"]);
+});
+
+test("a lock lists its holder first, also among more than a page of waiters", async (t) => {
+  const ids = Array.from({ length: 102 }, (_, i) => 0xfff - i);
+  await Promise.all(ids.map((ID) => member.call("lease/grant", { ID, TTL: 600 })));
+  const names = ids.map((id) => id.toString(16));
+  for (const name of names) await member.put(`/mutex/${name}`, "", parseInt(name, 16));
+  await member.put("/mutex/about", "");
+  const page = await openKey(t, `/mutex/${names[0]}`);
+  await expectText(page.getByRole("treeitem", { selected: true }), "Oldest");
+  assert.deepEqual(await namesInTree(page, 3), [...names, "about"]);
+  await screenshot(page, "lock");
+});
+
+test("Back and a reload keep the search", async (t) => {
+  await member.putAll(["/kept/a?b&c", "/kept/other"]);
+  const page = await open(t, member, "keys");
+  await fill(page, "Prefix", "/kept/");
+  await fill(page, "Search", "?b&");
+  await click(page, "List");
+  await click(page, "/kept/a?b&c");
+  await click(page, "Watch");
+  await expectText(page, "Live");
+  for (const move of [() => page.goBack(), () => page.reload()]) {
+    await move();
+    await expectText(page, "Done: 1 found in 2 keys");
+    await page.getByRole("heading", { name: "/kept/a?b&c" }).waitFor();
+    assert.equal(await page.getByLabel("Search").inputValue(), "?b&");
+  }
+});
+
+test("the tree reveals a key beyond the first page, and can fill the gap before it", async (t) => {
+  const folders = Array.from({ length: 360 }, (_, i) => `${100 + i}/`);
+  const keys = folders.map((folder) => `/wide/${folder}key`);
+  for (let i = 0; i < keys.length; i += 120) await member.putAll(keys.slice(i, i + 120));
+  const page = await openKey(t, "/wide/420/key");
+  const selected = page.getByRole("treeitem", { selected: true });
+  await selected.waitFor();
+  const [item, tree] = [await selected.boundingBox(), await page.getByRole("tree").boundingBox()];
+  assert.ok(item.y > tree.y && item.y < tree.y + tree.height, "the key is scrolled into view");
+  await screenshot(page, "revealed");
+  for (const last of [299, 399, 419]) {
+    await page.getByText("Show more").click();
+    await page.getByTitle(`/wide/${last}/`, { exact: true }).waitFor();
+  }
+  assert.deepEqual(await namesInTree(page, 3), folders);
+});
+
+test("a prefix shows the sum of its children, although its sample missed a large one", async (t) => {
+  for (const folder of ["a", "b", "c"]) {
+    await member.putAll(Array.from({ length: 120 }, (_, i) => `/sum/${folder}/${i}`));
+  }
+  await member.put("/sum/z", "x".repeat(1 << 20));
+  const page = await open(t, member, "keys?prefix=/sum");
+  await expectText(page.getByRole("treeitem", { level: 1 }), "361 keys · 1.0 MiB");
+});
+
+test("a bad parameter in the URL leaves the form to correct it", async (t) => {
+  for (const [hash, error, label, action, result] of [
+    ["leases?id=xyz", "A lease ID has up to 16 hex digits", "Lease ID", "Search", "Expires in"],
+    ["watch?prefix=&from=x", "A revision has up to 18 decimal digits", "From revision", "Start", "Live"],
+    ["watch?key=\\q", "Invalid escape", "Key", "Start", "Live"],
+    ["keys?prefix=\\q", "Invalid escape", "Prefix", "List", "sum/"],
+    ["keys?key=\\q", "Invalid escape", "Prefix", "List", "sum/"],
+  ]) {
+    const page = await open(t, member, hash);
+    await expectText(page.getByRole("alert"), error);
+    await fill(page, label, label === "Prefix" ? "/s" : "");
+    await click(page, action);
+    await expectText(page, result);
+  }
+});

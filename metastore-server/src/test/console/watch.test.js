@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { click, expectText, fill, open, screenshot } from "./support/browser.js";
+import { click, expectText, fill, open, screenshot, submit } from "./support/browser.js";
 import { Member } from "./support/member.js";
 
 const FLAGS = ["--enable-console", "--max-txn-ops=6000"];
@@ -64,6 +64,28 @@ test("Back returns to the log, which has advanced by progress notifications", as
   assert.equal(await page.getByText(/gap/i).count(), 0);
 });
 
+test("a watch runs on while another page is open, until it is stopped", async (t) => {
+  const page = await watchPrefix(t, "/away/");
+  await member.put("/away/first", "");
+  await page.getByRole("link", { name: "/away/first" }).click();
+  await expectText(page, "Mod revision");
+  const url = page.url();
+  await member.put("/away/second", "");
+  await compactPastOtherWrites();
+  assert.equal(page.url(), url);
+  await page.getByRole("link", { name: "Watch" }).click();
+  await expectText(page, "2 received");
+  assert.equal(await page.getByText(/gap/i).count(), 0);
+
+  const streamEnded = page.waitForEvent("requestfailed", (request) => request.url().endsWith("v3/watch"));
+  await click(page, "Stop");
+  await streamEnded;
+  await member.put("/away/third", "");
+  await screenshot(page, "stopped");
+  await click(page, "Continue");
+  await expectText(page, "3 received");
+});
+
 test("compacted revisions appear as a gap, and the watch goes on", async (t) => {
   const revision = await compactPastOtherWrites();
   await member.put("/gap/after", "");
@@ -90,7 +112,14 @@ test("a full log offers its dropped events again, and then waits for the user", 
   const page = await watchPrefix(t, "/flood/");
   for (const batch of ["a", "b"]) await member.putAll(numbered(`/flood/${batch}`, 5001));
   await expectText(page, "The oldest 2 events are no longer in the log");
-  await page.getByRole("button", { name: "Read again" }).click();
+  const readAgain = page.getByRole("button", { name: "Read again" });
+  await readAgain.click();
+  await expectText(page.getByRole("dialog"), "If they have been compacted, you cannot read them again");
+  await screenshot(page, "read-again");
+  await submit(page, "Cancel");
+  await expectText(page, "10,002 received");
+  await readAgain.click();
+  await submit(page, "Replace");
   await expectText(page, "The log is full");
   await member.put("/flood/last", "");
   await click(page, "Clear and continue");
@@ -113,6 +142,7 @@ test("a frozen member makes the pages stale, and the watch outlives a restart", 
   await member.frozen(async () => {
     await expectText(page.getByRole("status"), "Stale");
     await expectText(overview, "The member is not responding");
+    assert.equal(await overview.getByText("no alarms").count(), 0);
     await screenshot(page, "stale");
     await member.kill();
   });

@@ -2,15 +2,25 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { after } from "node:test";
-import { chromium } from "playwright-core";
+import { chromium, firefox } from "playwright-core";
 
-const executablePath = process.env.PATH.split(delimiter)
-  .map((directory) => join(directory, "chromium"))
-  .find(existsSync);
-assert.ok(executablePath, "chromium is not on PATH");
+function findOnPath(...names) {
+  const path = process.env.PATH.split(delimiter)
+    .flatMap((directory) => names.map((name) => join(directory, name)))
+    .find(existsSync);
+  assert.ok(path, `${names[0]} is not on PATH`);
+  return path;
+}
+
+/**
+ * This channel drives a stock Firefox, through WebDriver BiDi. It holds Playwright back: version 1.66 sends
+ * `emulation.setMediaFeaturesOverride`, which Firefox ESR 153 rejects.
+ */
+export const launchFirefox = () =>
+  firefox.launch({ channel: "moz-firefox", executablePath: findOnPath("firefox-esr", "firefox"), headless: true });
 
 export const browser = await chromium.launch({
-  executablePath,
+  executablePath: findOnPath("chromium"),
   headless: true,
   chromiumSandbox: process.getuid?.() !== 0,
   args: [
@@ -31,10 +41,18 @@ let window;
 
 /** Opens the console in a new tab, which has no token. A script error or a policy violation fails the test. */
 export async function open(t, member, hash = "") {
-  if (!window) {
-    window = await browser.newContext({ viewport: LAPTOP, ...member.tlsOptions });
-    await window.newPage(); // Keeps the window open between tests; creating one is slow.
-  }
+  window ??= await newWindow(browser, member.tlsOptions);
+  return openIn(window, t, member, hash);
+}
+
+export async function newWindow(browser, options) {
+  const window = await browser.newContext({ viewport: LAPTOP, ...options });
+  await window.newPage(); // Keeps the window open between tests; creating one is slow.
+  return window;
+}
+
+/** Like {@link open}, in a window of any browser. */
+export async function openIn(window, t, member, hash = "") {
   const page = await window.newPage();
   const problems = [];
   page.on("pageerror", (error) => problems.push(error.stack));

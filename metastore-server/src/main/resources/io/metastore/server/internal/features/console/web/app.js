@@ -1,11 +1,11 @@
 /** @import { Session } from "./lib/api.js" */
-import { endToken, onLoginRequired, query } from "./lib/api.js";
+import { endToken, needsLogin, onTokenRejected, query, sleep } from "./lib/api.js";
 import { announceLogout, getToken, missedLogout, setToken, wasAnnounced } from "./lib/token.js";
 import { keysPage } from "./pages/keys.js";
 import { leasesPage } from "./pages/leases.js";
 import { overviewPage } from "./pages/overview.js";
 import { trafficPage } from "./pages/traffic.js";
-import { forgetWatch, watchPage } from "./pages/watch.js";
+import { discardWatchLog, isWatching, watchPage } from "./pages/watch.js";
 import { closePageDialogs, hideDrafts, showDrafts } from "./ui/dialog.js";
 import { badge, button, h, row } from "./ui/dom.js";
 import { logIn } from "./ui/login.js";
@@ -20,39 +20,96 @@ const PAGES = [
   { title: "Traffic", render: trafficPage },
 ];
 
+const LOGIN_CHECK_MILLIS = 2000;
+
 const links = PAGES.map(({ title }) => h("a", { href: `#${title.toLowerCase()}` }, title));
 const account = row();
 const main = h("main", { class: "stack", tabindex: -1 });
 let navigation = new AbortController();
-/** @type {string | undefined} */
+/** @type {string | undefined} Whose data the page shows. Empty while auth is disabled, undefined without a login. */
 let currentUser;
+/** @type {{user: string, hash: string, state: unknown} | undefined} Where the last login ended. */
+let lastPlace;
+let expiredUser = "";
 let logoutWarning = "";
-/** @type {Error | undefined} Set by a canceled login until the next click, so that polling does not ask again. */
-let declined;
+/** @type {Promise<void> | undefined} */
+let pendingLogin;
+
+/** @param {string} hash */
+const pageOf = (hash) => hash.split("?")[0] || "#";
 
 function navigate() {
   navigation.abort();
   navigation = new AbortController();
   const { signal } = navigation;
   const { href } = location;
-  const [hash, parameters] = location.hash.split("?");
   const index = Math.max(
     0,
-    links.findIndex((link) => link.hash === hash),
+    links.findIndex((link) => link.hash === pageOf(location.hash)),
   );
   const { title, render } = PAGES[index];
   links.forEach((link, i) => link.setAttribute("aria-current", String(i === index)));
   document.title = `${title} · MetaStore`;
   const page = load(async () => {
-    const session = await query("session");
+    const session = await requireSession(signal);
     signal.throwIfAborted();
     // The URL changes before its event fires, and a page may overwrite it.
     if (location.href !== href) return "";
+    returnToLastPlace(session.user);
     showAccount(session);
     showDrafts(session.user);
-    return render(signal, new URLSearchParams(parameters), session);
+    return render(signal, new URLSearchParams(location.hash.replace(/^[^?]*/, "")), session);
   });
   main.replaceChildren(h("h1", {}, title), page);
+}
+
+/**
+ * @param {AbortSignal} signal
+ * @returns {Promise<Session>}
+ */
+async function requireSession(signal) {
+  try {
+    return await query("session");
+  } catch (error) {
+    if (!needsLogin(error) || signal.aborted) throw error;
+    await (pendingLogin ??= logIn(expiredUser, logoutWarning).finally(() => (pendingLogin = undefined)));
+    expiredUser = logoutWarning = "";
+    return query("session");
+  }
+}
+
+/** Forgets the token and all that was read with it. The URL loses its parameters, because they name keys. */
+function endLogin() {
+  setToken("");
+  navigation.abort();
+  discardWatchLog();
+  hideDrafts(currentUser ?? "");
+  if (currentUser !== undefined) lastPlace = { user: currentUser, hash: location.hash, state: history.state };
+  history.replaceState(null, "", pageOf(location.hash));
+  currentUser = undefined;
+  account.replaceChildren();
+  main.replaceChildren();
+}
+
+/** @param {string} user */
+function returnToLastPlace(user) {
+  if (lastPlace && [user, ""].includes(lastPlace.user) && location.hash === pageOf(lastPlace.hash)) {
+    history.replaceState(lastPlace.state, "", lastPlace.hash);
+  }
+  lastPlace = undefined;
+}
+
+/** Notices the end of a login on a page that makes no requests. A hidden tab's token may idle out, unless it watches. */
+async function checkLogin() {
+  // The member's rejection is reported through onTokenRejected, and each page shows other failures itself.
+  if (currentUser && (!document.hidden || isWatching())) await query("session").catch(() => {});
+}
+
+async function checkLoginRepeatedly() {
+  for (;;) {
+    await sleep(LOGIN_CHECK_MILLIS);
+    await checkLogin();
+  }
 }
 
 /** @param {Session} session */
@@ -72,15 +129,9 @@ function logOutAllTabs() {
 /** @param {boolean} endsToken false if another tab does that */
 async function logOut(endsToken) {
   const token = getToken();
-  setToken("");
-  navigation.abort();
-  forgetWatch();
-  hideDrafts(currentUser ?? "");
-  currentUser = undefined;
-  account.replaceChildren();
+  endLogin();
   main.replaceChildren(placeholder("Logging out…"));
   logoutWarning = endsToken ? await endToken(token) : "";
-  declined = undefined;
   navigate();
 }
 
@@ -91,16 +142,11 @@ function followLogout() {
   return missed;
 }
 
-onLoginRequired(async () => {
-  const previous = currentUser;
-  if (declined) throw declined;
-  const user = await logIn(previous, logoutWarning).catch((error) => Promise.reject((declined = error)));
-  logoutWarning = "";
-  if (previous === undefined || previous === user) return;
-  // The page shows what another user, or everybody, was allowed to see.
-  forgetWatch();
+onTokenRejected(() => {
+  if (currentUser === undefined) return setToken("");
+  expiredUser = currentUser;
+  endLogin();
   navigate();
-  if (previous) throw new Error(`You are now logged in as ${user}. Try again.`);
 });
 const brand = h("strong", { class: "row brand" }, h("img", { src: "icon.svg", alt: "", width: 26 }), "MetaStore");
 document.body.append(h("header", {}, brand, h("nav", {}, ...links), account), main);
@@ -109,9 +155,8 @@ addEventListener("hashchange", ({ oldURL }) => {
   navigate();
   main.focus({ preventScroll: true });
 });
-addEventListener("click", ({ target }) => {
-  if (target instanceof Element && target.closest("a, button")) declined = undefined;
-});
+document.addEventListener("visibilitychange", checkLogin);
 addEventListener("storage", followLogout);
 addEventListener("pageshow", followLogout);
 if (!followLogout()) navigate();
+checkLoginRepeatedly();

@@ -2,7 +2,7 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 /** @import { KeyValue } from "../lib/kv.js" */
 /** @import { Child } from "../ui/dom.js" */
-import { escapeBytes } from "../lib/bytes.js";
+import { escapeName } from "../lib/bytes.js";
 import { ConflictError, valueOf } from "../lib/kv.js";
 import { openDialog } from "../ui/dialog.js";
 import { code, h, muted, stack } from "../ui/dom.js";
@@ -60,5 +60,5 @@ function confirmWrite(verb, key, value, expected, describe) {
       throw error;
     }
   }
-  openDialog({ title: `${verb} this key?`, action, submit }, code(escapeBytes(key)), details);
+  openDialog({ title: `${verb} this key?`, action, submit }, code(escapeName(key)), details);
 }

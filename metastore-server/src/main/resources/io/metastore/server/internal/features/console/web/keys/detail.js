@@ -2,7 +2,7 @@
 /** @import { KeyValue } from "../lib/kv.js" */
 import { recognize } from "../kubernetes/stored.js";
 import { query } from "../lib/api.js";
-import { escapeBytes } from "../lib/bytes.js";
+import { escapeName } from "../lib/bytes.js";
 import { hexId, size } from "../lib/format.js";
 import { get, valueOf } from "../lib/kv.js";
 import { countdown } from "../ui/countdown.js";
@@ -47,7 +47,7 @@ export async function keyDetail(key, signal, reload) {
   return stack(
     card(
       "",
-      spread(h("h2", {}, code(escapeBytes(key))), actions),
+      spread(h("h2", {}, code(escapeName(key))), actions),
       changeNotice(key, current, signal, reload),
       current
         ? stack(metadata(current, signal), valueViewer(valueOf(current)))

@@ -1,6 +1,6 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 /** @import { KeyValue } from "../lib/kv.js" */
-import { escapeBytes, splitAtInvisible, unescapeBytes } from "../lib/bytes.js";
+import { escapeName, splitAtInvisible, unescapeBytes } from "../lib/bytes.js";
 import { ConflictError, valueOf } from "../lib/kv.js";
 import { escapedDraft, hexDraft, textDraft } from "../lib/value.js";
 import { openDialog } from "../ui/dialog.js";
@@ -23,7 +23,7 @@ const FORMATS = new Map([
  * @param {KeyValue | undefined} original undefined for a new key
  */
 export function openEditor(initialKey, original) {
-  const name = h("input", { value: escapeBytes(initialKey), required: true, readonly: !!original });
+  const name = h("input", { value: escapeName(initialKey), required: true, readonly: !!original });
   const input = valueInput(valueOf(original), !!original);
   const action = h("span", {}, "Save");
   const outcome = stack();

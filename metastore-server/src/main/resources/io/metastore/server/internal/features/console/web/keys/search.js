@@ -1,6 +1,6 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 import { query } from "../lib/api.js";
-import { escapeBytes } from "../lib/bytes.js";
+import { escapeName } from "../lib/bytes.js";
 import { count, keyCount } from "../lib/format.js";
 import { button, code, h, spread, stack } from "../ui/dom.js";
 import { errorNotice, repeat } from "../ui/states.js";
@@ -37,7 +37,7 @@ export function searchResults({ prefix, text, deleted }, onSelect, signal) {
       onSelect(key);
     });
     item.value = btoa(key);
-    item.append(code(escapeBytes(key)));
+    item.append(code(escapeName(key)));
     return h("li", {}, item);
   }
 

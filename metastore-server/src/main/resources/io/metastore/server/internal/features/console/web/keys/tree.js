@@ -1,22 +1,34 @@
 /** @import { Bytes } from "../lib/bytes.js" */
-import { query, sleep } from "../lib/api.js";
-import { escapeBytes } from "../lib/bytes.js";
-import { keyCount, size } from "../lib/format.js";
-import { button, code, h } from "../ui/dom.js";
+/** @import { TreeChild } from "./children.js" */
+import { sleep } from "../lib/api.js";
+import { escapeName } from "../lib/bytes.js";
+import { size } from "../lib/format.js";
+import { badge, button, code, h } from "../ui/dom.js";
 import { load, placeholder } from "../ui/states.js";
+import { listChildren } from "./children.js";
+import { Subtotal } from "./subtotal.js";
 import { addTreeKeyboard } from "./tree-keyboard.js";
 
-/** @typedef {{name: string, isPrefix: boolean, keys: string, bytes: string, bytesExact: boolean}} TreeChild */
+/**
+ * @typedef {object} Run Consecutive pages of a prefix. A second run begins at a key that is revealed beyond the first.
+ * @property {Bytes} prefix
+ * @property {number} level
+ * @property {Subtotal} [subtotal]
+ * @property {Bytes} start empty for the first run
+ * @property {Bytes} [end] the start of the next run
+ */
 
 /** A lazily loaded key tree. A reload keeps its open prefixes, loaded pages, scroll position and focus. */
 export class KeyTree {
   element = h("div", { role: "tree", "aria-label": "Keys", tabindex: 0 });
   prefix = "";
   delimiter = "/";
-  selected = "";
+  #selected = "";
+  /** The latest key that was selected from outside the tree. */
+  #revealed = "";
   /** @type {Map<Bytes, boolean>} */
   #expanded = new Map();
-  /** @type {Map<Bytes, number>} */
+  /** @type {Map<string, number>} by the prefix and start of a run */
   #loadedPages = new Map();
   /** @type {Promise<unknown>[]} the requests of the latest reload */
   #loading = [];
@@ -32,7 +44,7 @@ export class KeyTree {
   /** Builds the new tree out of sight, because an empty one would scroll to the top. */
   async reload() {
     const loading = (this.#loading = /** @type {Promise<unknown>[]} */ ([]));
-    const root = this.#page(this.prefix, 1);
+    const root = this.#page({ prefix: this.prefix, level: 1, start: "" });
     if (!this.element.hasChildNodes()) this.element.append(root);
     while (loading.length) {
       await Promise.allSettled(loading.splice(0));
@@ -49,17 +61,16 @@ export class KeyTree {
     this.#scrollToSelection();
   }
 
-  /**
-   * Selects a key, and opens the prefixes above it unless it is selected already.
-   * @param {Bytes} key
-   */
-  reveal(key) {
-    if (key !== this.selected) {
-      for (const prefix of this.#expanded.keys()) if (key.startsWith(prefix)) this.#expanded.delete(prefix);
-      this.#hasNewSelection = true;
-    }
-    this.selected = key;
-    this.reload();
+  get selected() {
+    return this.#selected;
+  }
+
+  /** The next reload shows a newly selected key, and opens the prefixes above it. */
+  set selected(key) {
+    if (key === this.#selected) return;
+    for (const prefix of this.#expanded.keys()) if (key.startsWith(prefix)) this.#expanded.delete(prefix);
+    this.#hasNewSelection = true;
+    this.#selected = this.#revealed = key;
   }
 
   #scrollToSelection() {
@@ -72,55 +83,84 @@ export class KeyTree {
   }
 
   /**
-   * @param {Bytes} prefix
-   * @param {number} level
+   * @param {Run} run
    * @returns {HTMLElement}
    */
-  #page(prefix, level, from = "", number = 1) {
+  #page(run, from = run.start, number = 1) {
     return load(async () => {
-      const request = query("children", { prefix: btoa(prefix), delimiter: btoa(this.delimiter), from });
+      const request = listChildren(run.prefix, this.delimiter, from);
       this.#loading.push(request);
-      /** @type {{children: TreeChild[], next?: string}} */
-      const { children, next } = await request;
-      if (!children.length) return placeholder("No keys to show.");
-      const isSoleRoot = level === 1 && !from && children.length === 1;
-      const page = h("div", {}, ...children.map((child) => this.#node(child, prefix, level, isSoleRoot)));
-      if (!next) return page;
-      const nextPage = () => this.#page(prefix, level, next, number + 1);
-      const more = treeItem(level, () => {
-        this.#loadedPages.set(prefix, number + 1);
-        more.previousElementSibling?.querySelector("button")?.focus();
-        more.replaceWith(nextPage());
-      });
-      more.append(h("span", { class: "accent" }, "Show more"));
-      page.append(number < (this.#loadedPages.get(prefix) ?? 1) ? nextPage() : more);
+      const { children, next, isQueue } = await request;
+      if (!children.length && !from) return placeholder("No keys to show.");
+      /** @param {string} name in base64 */
+      const isInRun = (name) => !run.end || atob(name) < run.end;
+      const isSoleRoot = run.level === 1 && !from && children.length === 1;
+      const nodes = children.filter(({ name }) => isInRun(name)).map((child) => this.#node(child, run, isSoleRoot));
+      if (isQueue) nodes[0].querySelector("code")?.after(badge("Oldest", "accent"));
+      const page = h("div", {}, ...nodes);
+      if (next && isInRun(next)) page.append(...this.#rest(run, atob(next), number + 1));
       return page;
     });
   }
 
   /**
+   * The next page or a button that loads it, and a second run if the revealed key lies further on.
+   * @param {Run} run
+   * @param {Bytes} from
+   * @param {number} number of the next page
+   */
+  #rest(run, from, number) {
+    const id = JSON.stringify([run.prefix, run.start]);
+    if (number <= (this.#loadedPages.get(id) ?? 1)) return [this.#page(run, from, number)];
+    const revealed = run.start || run.end ? "" : this.#childAbove(this.#revealed, run.prefix);
+    const end = revealed >= from ? revealed : run.end;
+    const more = treeItem(run.level, () => {
+      this.#loadedPages.set(id, number);
+      more.previousElementSibling?.querySelector("button")?.focus();
+      more.replaceWith(this.#page({ ...run, end }, from, number));
+    });
+    more.append(h("span", { class: "accent" }, "Show more"));
+    return revealed >= from ? [more, this.#page({ ...run, start: revealed })] : [more];
+  }
+
+  /**
+   * The child of the prefix that is the key or contains it; empty if there is none.
+   * @param {Bytes} key
+   * @param {Bytes} prefix
+   */
+  #childAbove(key, prefix) {
+    if (!key.startsWith(prefix)) return "";
+    const position = this.delimiter ? key.indexOf(this.delimiter, prefix.length) : -1;
+    return position < 0 ? key : key.slice(0, position + this.delimiter.length);
+  }
+
+  /**
    * @param {TreeChild} child
-   * @param {Bytes} parent
-   * @param {number} level
+   * @param {Run} run
    * @param {boolean} openByDefault
    */
-  #node(child, parent, level, openByDefault) {
+  #node(child, { prefix, level, subtotal: above }, openByDefault) {
     const name = atob(child.name);
-    const group = h("div", { role: "group" });
     const item = treeItem(level, () =>
       child.isPrefix ? expand(item.ariaExpanded !== "true") : this.#select(name, item),
     );
+    item.title = escapeName(name);
+    item.ariaSelected = String(!child.isPrefix && name === this.selected);
+    item.append(code(escapeName((level > 1 && name.slice(prefix.length)) || name)));
+    if (!child.isPrefix) {
+      above?.include(name, child);
+      item.append(h("small", { class: "muted" }, size(child.bytes)));
+      return h("div", {}, item);
+    }
+    const group = h("div", { role: "group" });
+    const subtotal = new Subtotal(child, (shown) => above?.include(name, shown));
     /** @param {boolean} open */
     const expand = (open) => {
       if (open || item.ariaExpanded) this.#expanded.set(name, open);
       item.ariaExpanded = String(open);
-      group.replaceChildren(open ? this.#page(name, level + 1) : "");
+      group.replaceChildren(open ? this.#page({ prefix: name, level: level + 1, subtotal, start: "" }) : "");
     };
-    const label = (level > 1 && name.slice(parent.length)) || name;
-    item.title = escapeBytes(name);
-    item.ariaSelected = String(!child.isPrefix && name === this.selected);
-    item.append(code(escapeBytes(label)), h("small", { class: "muted" }, summary(child)));
-    if (!child.isPrefix) return h("div", {}, item);
+    item.append(subtotal.element);
     expand(this.#expanded.get(name) ?? (this.selected.startsWith(name) || openByDefault));
     return h("div", {}, item, group);
   }
@@ -132,7 +172,7 @@ export class KeyTree {
   #select(key, item) {
     this.element.querySelector("[aria-selected=true]")?.setAttribute("aria-selected", "false");
     item.ariaSelected = "true";
-    this.selected = key;
+    this.#selected = key;
     this.#onSelect(key);
   }
 }
@@ -143,9 +183,4 @@ export class KeyTree {
  */
 function treeItem(level, action) {
   return button("", action, { role: "treeitem", "aria-level": level, tabindex: -1 });
-}
-
-/** @param {TreeChild} child */
-function summary({ isPrefix, keys, bytes, bytesExact }) {
-  return isPrefix ? `${keyCount(keys)} · ${bytesExact ? "" : "≈ "}${size(bytes)}` : size(bytes);
 }

@@ -9,11 +9,11 @@ import { getToken } from "./token.js";
 const TIMEOUT_MILLIS = 30_000;
 const LOGOUT_ATTEMPTS = 4;
 const NEEDS_LOGIN = /invalid auth token|user name is empty|revision of auth store is old/;
+/** Either a JWT is outdated, or a change of users or roles has overtaken this one request. */
+const OLD_REVISION = /revision of auth store is old/;
 
-/** @type {() => Promise<void>} */
-let logIn;
-/** @type {Promise<void> | undefined} */
-let pendingLogin;
+/** @type {() => void} */
+let reportRejection;
 
 export class RequestError extends Error {
   /** @param {number} status of the HTTP response; 0 if there was none */
@@ -31,9 +31,9 @@ export const needsLogin = (error) => NEEDS_LOGIN.test(String(error));
 /** @param {number} millis */
 export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 
-/** @param {() => Promise<void>} prompt resolves once a new token is set */
-export function onLoginRequired(prompt) {
-  logIn = prompt;
+/** @param {() => void} listener called when the member rejects the tab's token, or demands one */
+export function onTokenRejected(listener) {
+  reportRejection = listener;
 }
 
 /** @returns {never} */
@@ -57,20 +57,23 @@ export async function post(path, body, signal = AbortSignal.timeout(TIMEOUT_MILL
 }
 
 /**
- * If the token is rejected, the request had no effect and is repeated after a login.
+ * Sends a request as the current login. Neither the request nor its response passes to a later login.
  * @param {string} path
  * @param {object} body
  */
 export async function call(path, body, timeoutMillis = TIMEOUT_MILLIS) {
   const token = getToken();
+  const isCurrent = () => token === getToken();
   const send = async () => (await post(path, body, AbortSignal.timeout(timeoutMillis))).json().catch(noResponse);
   try {
-    return await send();
+    const result = await send().catch((error) =>
+      OLD_REVISION.test(String(error)) && isCurrent() ? send() : Promise.reject(error),
+    );
+    if (!isCurrent()) throw new RequestError("Your login has ended.");
+    return result;
   } catch (error) {
-    if (!needsLogin(error)) throw error;
-    if (token === getToken()) pendingLogin ??= logIn().finally(() => (pendingLogin = undefined));
-    await pendingLogin;
-    return send();
+    if (needsLogin(error) && isCurrent()) reportRejection();
+    throw error;
   }
 }
 
@@ -80,14 +83,16 @@ export function query(name, body = {}) {
 }
 
 /**
- * Ends a token on the cluster. Returns a warning if it may still be valid.
+ * Ends all console logins of the token's user. Returns a warning if they may still be valid.
  * @param {string} token
  */
 export async function endToken(token) {
   for (let attempt = 1; ; attempt++) {
     try {
       const { ended } = await (await post("api/logout", {}, undefined, { Authorization: token })).json();
-      return ended ? "" : "The browser has forgotten your token, but a JWT stays valid until it expires.";
+      return ended
+        ? ""
+        : "The browser has forgotten your token, but a JWT stays valid until it expires. So do your other logins.";
     } catch (error) {
       // A member accepts one logout per second for tokens that it no longer knows.
       if (!needsLogin(error) || attempt === LOGOUT_ATTEMPTS) {

@@ -35,6 +35,14 @@ export function escapeBytes(bytes) {
 }
 
 /**
+ * Like {@link escapeBytes}, and also escapes the spaces that a reader would miss: at either end, or in a row.
+ * @param {Bytes} name
+ */
+export function escapeName(name) {
+  return escapeBytes(name).replace(/(?<![^ ]) | (?![^ ])/g, "\\x20");
+}
+
+/**
  * Splits text into visible parts, at even indexes, and the invisible characters between them.
  * @param {string} text
  */

@@ -1,11 +1,15 @@
 // Reads, and writes that are guarded by the key's modification revision.
 /** @import { Bytes } from "./bytes.js" */
-import { call, RequestError } from "./api.js";
+import { call, needsLogin, RequestError } from "./api.js";
+import { size } from "./format.js";
 
 /**
  * @typedef {{key: string, value?: string, create_revision: string, mod_revision: string, version: string,
  *   lease?: string}} KeyValue
  */
+
+const TOO_LARGE = /request is too large|received message larger than max/;
+const CONTENT_TOO_LARGE = 413;
 
 /** The writes whose outcome is unknown, as expected revision and key. @type {Set<string>} */
 const unanswered = new Set();
@@ -21,6 +25,19 @@ export class ConflictError extends Error {
     super(`Conflict: the key was ${change}. ${outcome}`);
     this.current = current;
   }
+}
+
+/**
+ * Returns nothing if the write may have been applied.
+ * @param {RequestError} error
+ * @param {Bytes} value
+ */
+function explainRefusal({ message, status, refused }, value) {
+  const tooLarge = `Not saved: the value has ${size(value.length)}, which is more than`;
+  if (TOO_LARGE.test(message)) return `${tooLarge} the member's --max-request-bytes allows.`;
+  if (status === CONTENT_TOO_LARGE) return `${tooLarge} a proxy in front of the member allows.`;
+  if (needsLogin(message)) return "Your session had expired, so the change was not applied. Try again.";
+  return refused || message.endsWith("no leader") ? message : undefined;
 }
 
 /** @param {KeyValue | undefined} version */
@@ -59,7 +76,9 @@ export async function write(key, value, expected) {
     success: [change, { request_range: { ...name, keys_only: true } }],
     failure: [{ request_range: name }],
   }).catch((cause) => {
-    if (!(cause instanceof RequestError) || cause.refused || cause.message.endsWith("no leader")) throw cause;
+    if (!(cause instanceof RequestError)) throw cause;
+    const refusal = explainRefusal(cause, value ?? "");
+    if (refusal) throw new Error(refusal, { cause });
     unanswered.add(attempt);
     throw new Error(`The change may have been applied. ${cause.message}`, { cause });
   });

@@ -5,8 +5,8 @@ const LOGOUT = "metastore-logout";
 
 const lastLogout = () => localStorage.getItem(LOGOUT) ?? "";
 
-/** The end of a token tells it from others, and is useless alone. @param {string} token */
-const tagOf = (token) => ` ${token.slice(-6)}`;
+/** The tokens that one logout ends begin alike. These few characters are useless alone. @param {string} token */
+const tagOf = (token) => ` ${token.slice(0, 6)}`;
 
 export const getToken = () => sessionStorage.getItem(TOKEN) ?? "";
 
@@ -24,5 +24,5 @@ export function announceLogout(token) {
 /** Whether another tab has logged out since this one logged in. */
 export const missedLogout = () => !!getToken() && (sessionStorage.getItem(LOGOUT) ?? "") !== lastLogout();
 
-/** Whether the tab that logged out had the same token, as a duplicated tab has. @param {string} token */
+/** Whether the latest logout has ended this token too, because it is of the same user. @param {string} token */
 export const wasAnnounced = (token) => lastLogout().endsWith(tagOf(token));

@@ -19,7 +19,7 @@ const TOO_MANY_REQUESTS = 429;
 const NO_LEADER = { state: "Stale", reason: "The member has no leader." };
 
 /**
- * Watches across lost connections and logins until the signal is aborted. Throws if the watch is refused.
+ * Watches across lost connections until the signal is aborted. Throws if the watch is refused.
  * @param {Range} range
  * @param {Position} position advances with each update
  * @param {AbortSignal} signal
@@ -28,7 +28,7 @@ const NO_LEADER = { state: "Stale", reason: "The member has no leader." };
 export async function* watch(range, position, signal) {
   while (!signal.aborted) {
     try {
-      // Also replaces an expired token before the stream opens.
+      // Also reports an expired token before the stream opens.
       const { hasLeader } = await call("api/session", {}, SILENCE_MILLIS);
       yield* connect(range, position, hasLeader, signal);
     } catch (error) {

@@ -2,33 +2,48 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 import { keyDetail } from "../keys/detail.js";
 import { openEditor } from "../keys/editor.js";
-import { keyUrl } from "../keys/link.js";
 import { searchResults } from "../keys/search.js";
 import { KeyTree } from "../keys/tree.js";
 import { onWrite } from "../keys/writes.js";
-import { unescapeBytes } from "../lib/bytes.js";
+import { escapeName, unescapeBytes } from "../lib/bytes.js";
 import { button, card, field, h, stack } from "../ui/dom.js";
-import { form, load, placeholder } from "../ui/states.js";
+import { errorNotice, form, load, placeholder, submitNow } from "../ui/states.js";
 
 /**
  * @param {AbortSignal} signal
- * @param {URLSearchParams} parameters
+ * @param {URLSearchParams} parameters the selected `key`, and the form: `prefix`, `delimiter`, `search` and `deleted`
  * @param {Session} session
  */
 export function keysPage(signal, parameters, { mayWrite }) {
   const tree = new KeyTree(select);
   const detail = h("div", { tabindex: -1 }, card("", placeholder("Select a key to see its value and history.")));
-  const prefix = h("input", { placeholder: "All keys", size: 32 });
-  const delimiter = h("input", { value: tree.delimiter, placeholder: "None", size: 5 });
-  const text = h("input", { type: "search", placeholder: "Part of a key name", size: 24 });
-  const deleted = h("input", { type: "checkbox" });
+  const prefix = h("input", { value: parameters.get("prefix") ?? "", placeholder: "All keys", size: 32 });
+  const delimiter = h("input", { value: parameters.get("delimiter") ?? "/", placeholder: "None", size: 5 });
+  const text = h("input", {
+    type: "search",
+    value: parameters.get("search") ?? "",
+    placeholder: "Part of a key name",
+    size: 24,
+  });
+  const deleted = h("input", { type: "checkbox", checked: parameters.has("deleted") });
   const listing = card("", tree.element);
   let search = new AbortController();
   let selection = new AbortController();
 
+  /**
+   * Keeps a part of the page's state for Back and a reload.
+   * @param {string} name
+   * @param {string} value
+   */
+  function saveInUrl(name, value, byDefault = "") {
+    if (value === byDefault) parameters.delete(name);
+    else parameters.set(name, value);
+    history.replaceState(null, "", parameters.size ? `#keys?${parameters}` : "#keys");
+  }
+
   /** @param {Bytes} key */
   function show(key) {
-    history.replaceState(null, "", keyUrl(key));
+    saveInUrl("key", escapeName(key));
     selection.abort();
     selection = new AbortController();
     const closed = AbortSignal.any([signal, selection.signal]);
@@ -37,16 +52,22 @@ export function keysPage(signal, parameters, { mayWrite }) {
 
   /** @param {Bytes} key */
   function select(key) {
-    tree.selected = key;
     show(key);
     // On a narrow screen the value is below the list.
     if (detail.offsetTop > listing.offsetTop) detail.scrollIntoView();
   }
 
-  /** @param {Bytes} key empty for none */
+  /** @param {Bytes} key */
+  function selectMatch(key) {
+    tree.selected = key;
+    select(key);
+  }
+
+  /** @param {Bytes} key */
   function reveal(key) {
-    tree.reveal(key);
-    if (key) show(key);
+    tree.selected = key;
+    tree.reload();
+    show(key);
     detail.focus({ preventScroll: true });
   }
 
@@ -54,11 +75,15 @@ export function keysPage(signal, parameters, { mayWrite }) {
     tree.prefix = unescapeBytes(prefix.value);
     tree.delimiter = unescapeBytes(delimiter.value);
     const wanted = unescapeBytes(text.value);
+    saveInUrl("prefix", prefix.value);
+    saveInUrl("delimiter", delimiter.value, "/");
+    saveInUrl("search", text.value);
+    saveInUrl("deleted", deleted.checked ? "1" : "");
     search.abort();
     search = new AbortController();
     if (wanted || deleted.checked) {
       const filter = { prefix: tree.prefix, text: wanted, deleted: deleted.checked };
-      listing.replaceChildren(searchResults(filter, select, AbortSignal.any([signal, search.signal])));
+      listing.replaceChildren(searchResults(filter, selectMatch, AbortSignal.any([signal, search.signal])));
     } else {
       listing.replaceChildren(tree.element);
       tree.reload();
@@ -67,18 +92,22 @@ export function keysPage(signal, parameters, { mayWrite }) {
 
   onWrite(signal, reveal);
   deleted.addEventListener("change", () => deleted.form?.requestSubmit());
-  reveal(unescapeBytes(parameters.get("key") ?? ""));
-  return stack(
-    form(
-      "row",
-      list,
-      field("Prefix", prefix),
-      field("Delimiter", delimiter),
-      field("Search", text),
-      h("label", { class: "check" }, deleted, "Deleted keys"),
-      h("button", {}, "List"),
-      mayWrite ? button("New key", () => openEditor(tree.prefix, undefined), { class: "primary trailing" }) : "",
-    ),
-    h("div", { class: "browser" }, listing, detail),
+  const controls = form(
+    "row",
+    list,
+    field("Prefix", prefix),
+    field("Delimiter", delimiter),
+    field("Search", text),
+    h("label", { class: "check" }, deleted, "Deleted keys"),
+    h("button", {}, "List"),
+    mayWrite ? button("New key", () => openEditor(tree.prefix, undefined), { class: "primary trailing" }) : "",
   );
+  try {
+    tree.selected = unescapeBytes(parameters.get("key") ?? "");
+    if (tree.selected) show(tree.selected);
+  } catch (error) {
+    detail.replaceChildren(errorNotice(error));
+  }
+  submitNow(controls);
+  return stack(controls, h("div", { class: "browser" }, listing, detail));
 }

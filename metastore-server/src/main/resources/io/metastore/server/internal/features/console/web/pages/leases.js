@@ -5,7 +5,7 @@ import { duration, hexId } from "../lib/format.js";
 import { countdown } from "../ui/countdown.js";
 import { button, card, code, field, h, row, stack, table } from "../ui/dom.js";
 import { pager } from "../ui/pager.js";
-import { form, placeholder, poll } from "../ui/states.js";
+import { form, placeholder, poll, submitNow } from "../ui/states.js";
 
 /** @typedef {{id: string, ttl: string, grantedTtl: string, keys: number, moreKeys: boolean}} Lease */
 
@@ -13,13 +13,13 @@ const REFRESH_MILLIS = 3000;
 
 /**
  * @param {AbortSignal} signal
- * @param {URLSearchParams} parameters `id`, in hex, selects a lease
+ * @param {URLSearchParams} parameters `id` is the search text
  */
 export function leasesPage(signal, parameters) {
   const text = h("input", {
     type: "search",
     value: parameters.get("id") ?? "",
-    placeholder: "Part of the hex ID",
+    placeholder: "Hex digits, or a decimal ID",
     size: 24,
   });
   const list = h("div");
@@ -43,27 +43,54 @@ export function leasesPage(signal, parameters) {
   }
 
   function search() {
-    const digits = text.value.trim().replace(/^0x/, "");
-    if (!/^[0-9a-f]{0,16}$/i.test(digits)) throw new Error("A lease ID has up to 16 hex digits.");
-    history.replaceState(null, "", digits ? `#leases?id=${digits}` : "#leases");
+    const wanted = text.value.trim();
+    const patterns = hexPatterns(wanted);
+    history.replaceState(null, "", wanted ? `#leases?id=${wanted}` : "#leases");
     listing.abort();
     listing = new AbortController();
-    list.replaceChildren(leaseList(digits, select, AbortSignal.any([signal, listing.signal])));
+    list.replaceChildren(leaseList(patterns, select, AbortSignal.any([signal, listing.signal])));
     selection.abort();
     detail.replaceChildren();
+    const digits = patterns[patterns.length - 1];
     if (digits.length === 16) showKeys(String(BigInt.asIntN(64, BigInt(`0x${digits}`))));
   }
 
-  search();
-  return stack(form("row", search, field("Lease ID", text), h("button", {}, "Search")), list, detail);
+  const controls = form("row", search, field("Lease ID", text), h("button", {}, "Search"));
+  submitNow(controls);
+  return stack(controls, list, detail);
 }
 
 /**
- * @param {string} digits
+ * The hex digits to search for. A text can be both a whole decimal ID, which then comes first, and a part of a hex ID.
+ * @param {string} text
+ */
+function hexPatterns(text) {
+  const isDecimal = /^-?[1-9][0-9]*$/.test(text) && BigInt(text) >= -(2n ** 63n) && BigInt(text) < 2n ** 64n;
+  const hex = /^(?:0x)?([0-9a-f]{0,16})$/i.exec(text)?.slice(1) ?? [];
+  if (!isDecimal && !hex.length) throw new Error("A lease ID has up to 16 hex digits, or is a 64-bit decimal number.");
+  return isDecimal ? [hexId(text), ...hex] : hex;
+}
+
+/**
+ * @param {string[]} patterns the last one is paged; the others match one lease at most, which the first page shows
+ * @param {string | undefined} from
+ * @returns {Promise<{leases: Lease[], next?: string}>}
+ */
+async function findLeases(patterns, from) {
+  /** @type {{leases: Lease[], next?: string}[]} */
+  const pages = await Promise.all(
+    patterns.slice(from ? -1 : 0).map((digits) => query("leases", { from, text: btoa(digits) })),
+  );
+  const byId = new Map(pages.flatMap(({ leases }) => leases).map((lease) => [lease.id, lease]));
+  return { leases: [...byId.values()], next: pages.at(-1)?.next };
+}
+
+/**
+ * @param {string[]} patterns
  * @param {(id: string) => void} select
  * @param {AbortSignal} signal
  */
-function leaseList(digits, select, signal) {
+function leaseList(patterns, select, signal) {
   /** @type {(lease: Lease) => Child[]} */
   const leaseRow = ({ id, ttl, grantedTtl, keys, moreKeys }) => [
     code(hexId(id)),
@@ -74,8 +101,7 @@ function leaseList(digits, select, signal) {
   ];
   return pager((from, controls, leaving) =>
     poll(AbortSignal.any([signal, leaving]), REFRESH_MILLIS, async () => {
-      /** @type {{leases: Lease[], next?: string}} */
-      const { leases, next } = await query("leases", { from, text: btoa(digits) });
+      const { leases, next } = await findLeases(patterns, from);
       const rows = leases.map(leaseRow);
       return card(
         "",

@@ -22,36 +22,48 @@ const REFRESH_MILLIS = 2000;
 export function overviewPage(signal) {
   /** @type {Reading[]} */
   let readings = [];
-  return poll(signal, REFRESH_MILLIS, async () => {
+  /** @type {Overview | undefined} */
+  let last;
+  async function render() {
     /** @type {Overview} */
-    const overview = await query("overview");
+    const overview = (last = await query("overview"));
     const now = performance.now() / 1000;
     readings = [
       ...readings.filter(({ time }) => now - time <= WINDOW_SECONDS),
       { time: now, totals: overview.requests },
     ];
-    return stack(
-      stack(...problems(overview).map((problem) => errorNotice(problem))),
-      h(
-        "div",
-        { class: "columns stats" },
-        leaderStat(overview),
-        stat("Keys", count(overview.keys), `Revision ${overview.revision}`),
-        storageStat(overview),
-        backupStat(overview),
+    return view(overview, readings, false);
+  }
+  return poll(signal, REFRESH_MILLIS, render, () => last && view(last, readings, true));
+}
+
+/**
+ * @param {Overview} overview
+ * @param {Reading[]} readings at least one
+ * @param {boolean} isStale whether the member has stopped responding, so that the cluster's health is unknown
+ */
+function view(overview, readings, isStale) {
+  return stack(
+    stack(...(isStale ? [] : problems(overview)).map((problem) => errorNotice(problem))),
+    h(
+      "div",
+      { class: "columns stats" },
+      isStale ? stat("Leader", "Unknown", "Alarms unknown") : leaderStat(overview),
+      stat("Keys", count(overview.keys), `Revision ${overview.revision}`),
+      storageStat(overview),
+      backupStat(overview),
+    ),
+    card(
+      "Members",
+      table(
+        ["Name", "Role", "Leader priority", "ID", "Client URLs", "Release", "Lag (entries)", "Backup age"],
+        overview.members.map((member) => memberRow(member, overview, isStale)),
+        "unbroken",
       ),
-      card(
-        "Members",
-        table(
-          ["Name", "Role", "Leader priority", "ID", "Client URLs", "Release", "Lag (entries)", "Backup age"],
-          overview.members.map((member) => memberRow(member, overview)),
-          "unbroken",
-        ),
-        muted(`The cluster uses feature level ${overview.featureLevel}.`),
-      ),
-      charts(readings, now),
-    );
-  });
+      muted(`The cluster uses feature level ${overview.featureLevel}.`),
+    ),
+    charts(readings, readings[readings.length - 1].time),
+  );
 }
 
 /** @type {(id: string, overview: Overview) => string} */
@@ -120,18 +132,29 @@ function charts(readings, now) {
 /**
  * @param {Member} member
  * @param {Overview} overview
+ * @param {boolean} isStale
  */
-function memberRow(member, { self, leader }) {
-  const { id, name, clientUrls, learner, leaderPriority, lag, backupAgeSeconds, featureLevel, commit } = member;
-  const role = id === leader ? badge("Leader", "good") : badge(learner ? "Learner" : "Follower");
+function roleBadge({ id, learner, lag }, { self, leader }, isStale) {
+  if (isStale && id !== self) return badge("Unknown", "warn");
+  if (isStale || lag === undefined) return badge("No response", "bad");
+  return id === leader ? badge("Leader", "good") : badge(learner ? "Learner" : "Follower");
+}
+
+/**
+ * @param {Member} member
+ * @param {Overview} overview
+ * @param {boolean} isStale
+ */
+function memberRow(member, overview, isStale) {
+  const { id, name, clientUrls, leaderPriority, lag, backupAgeSeconds, featureLevel, commit } = member;
   return [
-    row(name || "(not started)", id === self ? muted("(this member)") : ""),
-    lag === undefined ? badge("No response", "bad") : role,
+    row(name || "(not started)", id === overview.self ? muted("(this member)") : ""),
+    roleBadge(member, overview, isStale),
     leaderPriority === undefined ? "–" : String(leaderPriority),
     code(hexId(id)),
     code(clientUrls.join("\n")),
     featureLevel === undefined ? "–" : row(`Level ${featureLevel}`, commit ? code(commit) : ""),
-    lag === undefined ? "–" : count(lag),
+    isStale || lag === undefined ? "–" : count(lag),
     backupAgeSeconds === undefined ? "–" : duration(backupAgeSeconds),
   ];
 }

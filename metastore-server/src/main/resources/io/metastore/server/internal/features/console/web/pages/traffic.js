@@ -2,7 +2,7 @@
 /** @import { Child } from "../ui/dom.js" */
 import { keyLink } from "../keys/link.js";
 import { query } from "../lib/api.js";
-import { escapeBytes } from "../lib/bytes.js";
+import { escapeName } from "../lib/bytes.js";
 import { approximate, count, duration } from "../lib/format.js";
 import { card, code, h, muted, stack, table } from "../ui/dom.js";
 import { placeholder, poll } from "../ui/states.js";
@@ -43,7 +43,7 @@ function report({ sampling, millis, reads, writes, clients }) {
   const figures = ({ about }) => [count(about), approximate(Number(about) / seconds)];
   /** @param {HotKey} hot */
   const keyRow = ({ key, end, requests }) => [
-    end ? code(`[${escapeBytes(atob(key))}, ${escapeBytes(atob(end))})`) : keyLink(atob(key)),
+    end ? code(`[${escapeName(atob(key))}, ${escapeName(atob(end))})`) : keyLink(atob(key)),
     ...figures(requests),
   ];
   /** @param {Client} client */

@@ -59,7 +59,7 @@ export function closePageDialogs() {
 
 /**
  * Closes all dialogs, but only hides those with a draft.
- * @param {string} user who may see the drafts again
+ * @param {string} user who may see the drafts again; empty for everybody, if they were written while auth was disabled
  */
 export function hideDrafts(user) {
   for (const [dialog, options] of dialogs) {
@@ -68,6 +68,7 @@ export function hideDrafts(user) {
       dialog.remove();
     } else {
       dialog.close();
+      forget(dialog);
     }
   }
 }
@@ -78,7 +79,7 @@ export function hideDrafts(user) {
  */
 export function showDrafts(user) {
   for (const [dialog, options] of dialogs) {
-    if (options.hiddenFor !== user) continue;
+    if (options.hiddenFor !== user && options.hiddenFor !== "") continue;
     options.hiddenFor = undefined;
     dialog.removeAttribute("open");
     show(dialog);

@@ -52,12 +52,17 @@ export async function repeat(signal, intervalMillis, task) {
  * @param {AbortSignal} signal
  * @param {number} intervalMillis
  * @param {() => Promise<HTMLElement>} render
+ * @param {() => HTMLElement | undefined} [renderStale] replaces content that would mislead once it is stale
  */
-export function poll(signal, intervalMillis, render) {
+export function poll(signal, intervalMillis, render, renderStale) {
   const problem = h("div");
   const content = h("div", {}, placeholder("Loading…"));
   /** @param {unknown} error */
-  const markStale = (error) => patch(problem, h("div", {}, errorNotice(error, "This page is out of date. Retrying…")));
+  function markStale(error) {
+    patch(problem, h("div", {}, errorNotice(error, "This page is out of date. Retrying…")));
+    const stale = renderStale?.();
+    if (stale) patch(content, h("div", {}, stale));
+  }
   repeat(signal, intervalMillis, async () => {
     const timer = setTimeout(markStale, STALE_MILLIS, "The member is not responding.");
     try {
@@ -94,4 +99,12 @@ export function form(layout, submit, ...children) {
     element.ariaBusy = null;
   });
   return stack(problem, element);
+}
+
+/**
+ * Submits a new {@link form} with the input that the URL has supplied, so that an error appears above the form.
+ * @param {HTMLElement} view
+ */
+export function submitNow(view) {
+  view.querySelector("form")?.dispatchEvent(new Event("submit", { cancelable: true }));
 }

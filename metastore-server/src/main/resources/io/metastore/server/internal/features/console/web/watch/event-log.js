@@ -1,6 +1,7 @@
 /** @import { Gap, Range, Update, WatchEvent } from "../lib/watch.js" */
 import { count } from "../lib/format.js";
 import { watch } from "../lib/watch.js";
+import { openDialog } from "../ui/dialog.js";
 import { badge, button, h, muted, row, spread, stack, table } from "../ui/dom.js";
 import { patch, setChildren } from "../ui/patch.js";
 import { errorNotice, warning } from "../ui/states.js";
@@ -35,7 +36,7 @@ export class EventLog {
   /** @type {Update | {state: "Connecting…" | "Stopped" | "Full", reason?: string}} */
   #status = { state: "Connecting…" };
   #frame = 0;
-  #signal = AbortSignal.abort();
+  #running = new AbortController();
   #controls = stack();
   #table = table(["Revision", "Event", "Key", "Value"], [], "events");
   #range;
@@ -49,7 +50,7 @@ export class EventLog {
   /**
    * @param {Range} range
    * @param {bigint} start 0 for future changes only
-   * @param {{keepsAll: boolean, onStart: (first: bigint) => void, readAgain: (first: bigint) => void}} options
+   * @param {{keepsAll: boolean, onStart: (first: bigint) => void, readAgain: () => void}} options
    */
   constructor(range, start, { keepsAll, onStart, readAgain }) {
     this.#range = range;
@@ -60,14 +61,13 @@ export class EventLog {
     this.#readAgain = readAgain;
   }
 
-  /**
-   * Reads from the first revision that the log has not seen, until the signal is aborted.
-   * @param {AbortSignal} signal
-   */
-  async follow(signal) {
-    this.#signal = signal;
-    if (this.#status.state === "Full") return;
-    if (this.#first) this.#onStart(this.#first);
+  get isRunning() {
+    return this.#status.state !== "Stopped" && this.#status.state !== "Full";
+  }
+
+  /** Reads from the first revision that the log has not seen, until it is full or stopped. */
+  async follow() {
+    const { signal } = (this.#running = new AbortController());
     this.#status = { state: "Connecting…" };
     this.#render();
     try {
@@ -83,6 +83,12 @@ export class EventLog {
       this.#status = { state: "Stopped", reason: /** @type {Error} */ (error).message };
       this.#render();
     }
+  }
+
+  stop() {
+    this.#running.abort();
+    this.#status = { state: "Stopped" };
+    this.#render();
   }
 
   /**
@@ -112,8 +118,14 @@ export class EventLog {
     this.#entries = [];
     this.#characters = 0;
     this.#pausedAt = this.#pageEnd = undefined;
-    this.#status = { state: "Connecting…" };
-    this.follow(this.#signal);
+    this.follow();
+  }
+
+  #confirmReadAgain() {
+    openDialog(
+      { title: "Replace the log?", action: "Replace", submit: async () => this.#readAgain() },
+      muted("This discards the events in the log. If they have been compacted, you cannot read them again."),
+    );
   }
 
   #togglePause() {
@@ -145,7 +157,8 @@ export class EventLog {
       button("Older", () => this.#turn(-1), { disabled: !start }),
     );
     const pause = button(this.#pausedAt === undefined ? "Pause" : "Resume", () => this.#togglePause());
-    const actions = row(this.#newest > PAGE_ROWS ? paging : "", pause);
+    const stop = this.isRunning ? button("Stop", () => this.stop()) : "";
+    const actions = row(this.#newest > PAGE_ROWS ? paging : "", pause, stop);
     patch(this.#controls, stack(spread(this.#summary(), actions), ...this.#notices()));
   }
 
@@ -169,19 +182,16 @@ export class EventLog {
     const notices = [];
     if (state === "Stale") notices.push(warning(reason, "Reconnecting…"));
     if (state === "Waiting") notices.push(warning(reason));
-    if (state === "Stopped")
-      notices.push(
-        errorNotice(
-          reason,
-          button("Retry", () => this.follow(this.#signal)),
-        ),
-      );
+    if (state === "Stopped") {
+      const action = button(reason ? "Retry" : "Continue", () => this.follow());
+      notices.push(reason ? errorNotice(reason, action) : warning("You have stopped the watch.", action));
+    }
     if (state === "Full") {
       const action = button("Clear and continue", () => this.#clearAndContinue());
       notices.push(warning(`The log is full. The watch continues at revision ${this.#position.next}.`, action));
     }
     if (this.#dropped) {
-      const action = button(`Read again from revision ${this.#first}`, () => this.#readAgain(this.#first));
+      const action = button(`Read again from revision ${this.#first}`, () => this.#confirmReadAgain());
       notices.push(spread(muted(`The oldest ${count(this.#dropped)} events are no longer in the log.`), action));
     }
     return notices;

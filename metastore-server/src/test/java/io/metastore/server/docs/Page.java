@@ -14,8 +14,11 @@ record Page(Path file, String text) {
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
-    private static final List<String> OUTSIDE_DOCS =
-            List.of("README.md", "metastore-server/packaging/README.md", "metastore-server/src/test/README.md");
+    private static final List<String> OUTSIDE_DOCS = List.of(
+            "README.md",
+            "metastore-server/README.md",
+            "metastore-server/packaging/README.md",
+            "metastore-server/src/test/README.md");
 
     static List<Page> all() {
         return Stream.concat(

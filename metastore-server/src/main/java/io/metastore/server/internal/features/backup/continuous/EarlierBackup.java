@@ -51,7 +51,7 @@ public final class EarlierBackup implements Closeable {
                     if (chain.writtenRevision() > 1
                             && (chain.initialId() == initialId
                                     || chain.ranges().stream().anyMatch(range -> range.clusterId() == clusterId))) {
-                        return "the backup has this cluster's keys. Stop the members, run metastore backup export "
+                        return "the backup has this cluster's keys. Stop the members, move their data directories aside, run metastore backup export "
                                 + root
                                 + " --output=backup.db, and restore that file with metastore snapshot restore. To start"
                                 + " empty, change --backup-dir or --initial-cluster-token";

@@ -135,6 +135,9 @@ public final class Pem {
         } catch (IllegalArgumentException malformed) {
             throw new CertificateException("malformed PEM block: " + malformed.getMessage(), malformed);
         }
+        if (der.size() == 0 && textOf(file).startsWith("\uFFFD")) {
+            throw new CertificateException("the file is neither DER nor PEM in UTF-8");
+        }
         byte[] bytes = der.size() == 0 ? file : der.toByteArray();
         if (bytes.length > 0 && bytes[0] == SEQUENCE && DerNesting.isTooDeep(bytes)) {
             throw new CertificateException(TOO_DEEP);
@@ -181,7 +184,7 @@ public final class Pem {
         throw new InvalidKeySpecException(
                 textOf(pem).contains("ENCRYPTED")
                         ? "the private key is encrypted; decrypt it with openssl pkey"
-                        : "no private key in the file");
+                        : "no private key in the file; expected PEM in UTF-8");
     }
 
     private static void requirePair(PrivateKey key, PublicKey certified) throws GeneralSecurityException {

@@ -2,34 +2,23 @@ package io.metastore.internal.tls;
 
 import com.google.common.base.CharMatcher;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.CharacterCodingException;
-import java.util.Objects;
-import org.apache.commons.io.ByteOrderMark;
-import org.apache.commons.io.input.BOMInputStream;
+import java.nio.charset.StandardCharsets;
 
-/** Decodes credential files as editors save them: UTF-8, or UTF-16 with a byte order mark, which PowerShell writes. */
+/** Decodes credential files, which are UTF-8. */
 public final class TextFiles {
     private TextFiles() {}
 
     /** Returns the text without its byte order mark. Malformed bytes become U+FFFD. */
     public static String decode(byte[] file) {
-        try (BOMInputStream in = BOMInputStream.builder()
-                .setByteArray(file)
-                .setByteOrderMarks(ByteOrderMark.UTF_8, ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
-                .get()) {
-            String charset = Objects.requireNonNullElse(in.getBOMCharsetName(), "UTF-8");
-            return new String(in.readAllBytes(), charset);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
+        String text = new String(file, StandardCharsets.UTF_8);
+        return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
     /** Refuses malformed bytes, and drops the final line break. Spaces are part of a password. */
-    public static String password(byte[] file) throws CharacterCodingException {
+    public static String password(byte[] file) throws IOException {
         String text = decode(file);
         if (text.contains("\uFFFD")) {
-            throw new CharacterCodingException();
+            throw new IOException("the file is not UTF-8");
         }
         return CharMatcher.anyOf("\r\n").trimTrailingFrom(text);
     }

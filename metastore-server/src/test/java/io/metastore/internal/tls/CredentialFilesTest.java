@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.internal.remote.ClientTls;
 import io.metastore.server.internal.net.tls.TestCa;
 import io.netty.handler.ssl.SslContext;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -22,8 +21,22 @@ class CredentialFilesTest {
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void readsFilesWithAByteOrderMarkAndCrlf(String charset) throws Exception {
+    @ValueSource(strings = {"UTF-16LE", "UTF-16BE"})
+    void namesTheEncodingThatAFileMustHave(String charset) throws Exception {
+        TestCa.Issued issued = new TestCa(directory, "ca").issue("client");
+        X509Certificate leaf = Pem.certificates(Files.readAllBytes(issued.certificate()))[0];
+        byte[] certificate = onWindows(Files.readString(issued.certificate()), charset);
+        byte[] key = onWindows(Files.readString(issued.key()), charset);
+
+        assertThatThrownBy(() -> Pem.certificates(certificate)).hasMessageContaining("UTF-8");
+        assertThatThrownBy(() -> Pem.privateKeyOf(key, leaf.getPublicKey())).hasMessageContaining("UTF-8");
+        assertThatThrownBy(() -> TextFiles.password(onWindows("secret", charset)))
+                .hasMessageContaining("UTF-8");
+    }
+
+    @Test
+    void readsFilesWithAByteOrderMarkAndCrlf() throws Exception {
+        String charset = "UTF-8";
         TestCa ca = new TestCa(directory, "ca");
         TestCa.Issued issued = ca.issue("client");
         Path list = directory.resolve("list.crl");
@@ -50,7 +63,7 @@ class CredentialFilesTest {
     @Test
     void passwordInAnotherEncodingIsRefused() {
         assertThatThrownBy(() -> TextFiles.password(new byte[] {'p', (byte) 0xe4, 's'}))
-                .isInstanceOf(CharacterCodingException.class);
+                .hasMessage("the file is not UTF-8");
     }
 
     @Test

@@ -9,11 +9,10 @@ import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * Why a member must not start on its data again. The file of that name records it, because the peer that reported it may be
- * down at the next start. The file has the reason, for the operator, and the line of {@code member/history}.
+ * down at the next start. The file has the reason, for the operator.
  */
 public enum StopMark {
     NONE,
@@ -26,7 +25,7 @@ public enum StopMark {
 
     public static StopMark of(DataDirectory data) {
         for (StopMark mark : values()) {
-            if (mark != NONE && Files.exists(mark.fileIn(data)) && !mark.isOutdated(data.root())) {
+            if (mark != NONE && Files.exists(mark.fileIn(data))) {
                 return mark;
             }
         }
@@ -37,7 +36,7 @@ public enum StopMark {
     public static Map<StopMark, String> reasonsIn(Path member) throws IOException {
         Map<StopMark, String> reasons = new EnumMap<>(StopMark.class);
         for (StopMark mark : values()) {
-            if (mark != NONE && Files.exists(mark.fileIn(member)) && !mark.isOutdated(member)) {
+            if (mark != NONE && Files.exists(mark.fileIn(member))) {
                 String text = new String(Files.readAllBytes(mark.fileIn(member)), UTF_8);
                 reasons.put(mark, text.lines().findFirst().orElse(""));
             }
@@ -66,31 +65,11 @@ public enum StopMark {
 
     /** Durably records the mark, unless it is {@link #NONE}. */
     public void store(DataDirectory data, String reason) throws IOException {
-        if (this != NONE && (!Files.exists(fileIn(data)) || isOutdated(data.root()))) {
+        if (this != NONE && !Files.exists(fileIn(data))) {
             // A full disk may still take an empty file.
             Files.write(fileIn(data), new byte[0]);
             Fsync.force(data.root());
-            Files.writeString(
-                    fileIn(data),
-                    reason + "\n" + committedHistoryIn(data.history()).orElse(""),
-                    UTF_8);
-        }
-    }
-
-    /** An earlier release ignores the mark, and may have forced a new history here since. */
-    private boolean isOutdated(Path member) {
-        Optional<String> marked = committedHistoryIn(fileIn(member));
-        Optional<String> current = committedHistoryIn(member.resolve("history"));
-        return marked.isPresent() && current.isPresent() && !marked.equals(current);
-    }
-
-    private static Optional<String> committedHistoryIn(Path file) {
-        try {
-            return Files.readAllLines(file, UTF_8).stream()
-                    .filter(line -> line.startsWith("committed,"))
-                    .findFirst();
-        } catch (IOException missing) {
-            return Optional.empty();
+            Files.writeString(fileIn(data), reason + "\n", UTF_8);
         }
     }
 }

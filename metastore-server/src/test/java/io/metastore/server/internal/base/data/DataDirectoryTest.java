@@ -268,17 +268,13 @@ class DataDirectoryTest {
     }
 
     @Test
-    void markHoldsUntilAnotherHistoryIsForced(@TempDir Path root) throws Exception {
+    void markKeepsItsFirstReason(@TempDir Path root) throws Exception {
         try (DataDirectory data = DataDirectory.open(root)) {
-            Files.writeString(data.history(), "committed,a1,1,0,0 1\n");
             StopMark.SUPERSEDED.store(data, "history mismatch");
-            assertThat(StopMark.of(data)).isEqualTo(StopMark.SUPERSEDED);
-
-            Files.writeString(data.history(), "committed,b3,2,0,a1 1\n");
-            assertThat(StopMark.of(data)).isEqualTo(StopMark.NONE);
-
             StopMark.SUPERSEDED.store(data, "again");
+
             assertThat(StopMark.of(data)).isEqualTo(StopMark.SUPERSEDED);
+            assertThat(StopMark.reasonsIn(data.root())).containsEntry(StopMark.SUPERSEDED, "history mismatch");
         }
     }
 

@@ -6,6 +6,7 @@ import io.metastore.storage.mvcc.internal.record.Meta;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
 /**
@@ -89,6 +90,18 @@ public record RevisionGaps(List<Gap> gaps) {
             result += result > gap.after ? gap.size() : 0;
         }
         return result;
+    }
+
+    /**
+     * Where to compact for a client's request. Clients subtract a number from the current revision, so a request inside a gap
+     * keeps that many existing revisions. Empty if that leaves nothing to compact.
+     */
+    public OptionalLong compactionFor(long requested, long current, long compacted) {
+        if (!contains(requested) || requested <= compacted) {
+            return OptionalLong.of(requested);
+        }
+        long target = minus(current, current - requested);
+        return target > Math.max(0, compacted) ? OptionalLong.of(target) : OptionalLong.empty();
     }
 
     /** The number of existing revisions after {@code from}, up to {@code to}. */

@@ -106,6 +106,7 @@ public sealed interface Command {
     record Compact(CompactionRequest request) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
+            // Only stored logs and members of 29b517be have a revision in a gap: see RevisionGaps.compactionFor.
             long revision = txn.gaps().roundUp(request.getRevision());
             if (revision == txn.compactedRevision() && revision != request.getRevision()) {
                 return txn.applied(); // a script that keeps the last N revisions advances through the gap

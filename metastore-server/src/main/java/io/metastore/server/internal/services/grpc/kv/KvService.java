@@ -21,6 +21,7 @@ import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.TxnChecks;
 import io.metastore.storage.state.TxnKind;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -142,10 +143,17 @@ public final class KvService {
     }
 
     private void compact(CompactionRequest request, Answer answer) {
+        OptionalLong target =
+                store.gaps().compactionFor(request.getRevision(), store.currentRevision(), store.compactedRevision());
+        if (target.isEmpty()) {
+            writes.admitCompaction(new Command.NoOp(), answer, responder);
+            return;
+        }
         writes.admitCompaction(
-                new Command.Compact(request),
+                new Command.Compact(
+                        request.toBuilder().setRevision(target.getAsLong()).build()),
                 answer,
-                request.getPhysical() ? afterErasing(request.getRevision()) : responder);
+                request.getPhysical() ? afterErasing(target.getAsLong()) : responder);
     }
 
     private WriteAdmission.Responder afterErasing(long revision) {

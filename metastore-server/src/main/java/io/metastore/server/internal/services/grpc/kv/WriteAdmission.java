@@ -82,7 +82,7 @@ public final class WriteAdmission {
     }
 
     /** A compaction frees space, so it passes only the permission check. */
-    void admitCompaction(Command.Compact command, Answer answer, Responder responder) {
+    void admitCompaction(Command command, Answer answer, Responder responder) {
         Command proposed = command;
         AuthState auth = access.state();
         if (auth.enabled()) {

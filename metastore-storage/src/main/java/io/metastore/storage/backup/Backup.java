@@ -15,6 +15,7 @@ import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.internal.StandbyRows;
+import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.HistoryWalk;
 import io.metastore.storage.mvcc.RevisionBump;
@@ -176,7 +177,8 @@ public final class Backup implements AutoCloseable {
 
         List<BoltBucket> buckets = new ArrayList<>(List.of(
                 history(state, measured),
-                BoltBucket.measured(EtcdSchema.LEASE, () -> new RowEntries(state, Bucket.LEASE, null, null)),
+                BoltBucket.measured(
+                        EtcdSchema.LEASE, () -> new RowEntries(state, Bucket.LEASE, null, null, Backup::fullLease)),
                 table(EtcdSchema.META, meta),
                 table(EtcdSchema.ALARM, alarms),
                 table(EtcdSchema.CLUSTER, cluster),
@@ -196,9 +198,14 @@ public final class Backup implements AutoCloseable {
         if (StandbyRows.decode(state.get(Bucket.META, StandbyRows.stateKey())).getActive()) {
             buckets.add(BoltBucket.measured(
                     StandbyRows.BACKUP_BUCKET,
-                    () -> new RowEntries(state, Bucket.META, StandbyRows.start(), StandbyRows.end())));
+                    () -> new RowEntries(state, Bucket.META, StandbyRows.start(), StandbyRows.end(), row -> row)));
         }
         return buckets;
+    }
+
+    /** By default etcd never clears a checkpoint, so it would grant only that remainder at each renewal. */
+    private static byte[] fullLease(byte[] stored) {
+        return Lease.decode(stored).withoutCheckpoint().encode();
     }
 
     private static BoltBucket history(EngineSnapshot state, boolean measured) {

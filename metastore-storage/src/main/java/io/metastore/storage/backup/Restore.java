@@ -94,7 +94,7 @@ public final class Restore {
 
             long newest =
                     Math.max(Math.max(history.newest(), emptyRevision), Math.max(scheduledCompaction, gaps.end()));
-            if (bumpRevision > Long.MAX_VALUE - 1 - newest) {
+            if (bumpRevision > Long.MAX_VALUE / 2 - newest) {
                 throw new DamagedSnapshotException(
                         String.format(Locale.ROOT, "revision %d cannot be bumped by %d", newest, bumpRevision));
             }
@@ -191,7 +191,7 @@ public final class Restore {
             switch (bucket) {
                 case EtcdSchema.KEY -> change(key, value);
                 case EtcdSchema.LEASE -> {
-                    lessor.grant(batch, Lease.decode(value));
+                    lessor.grant(batch, Lease.decode(value).withoutCheckpoint());
                     flushIfBatchFull();
                 }
                 case EtcdSchema.ALARM -> {

@@ -5,19 +5,27 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineReader;
 import java.util.Arrays;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Streams a range of rows as they are stored. */
+/** Streams a range of rows. */
 final class RowEntries implements BoltEntries {
     private final EngineReader engine;
     private final Bucket bucket;
     private final byte @Nullable [] to;
+    private final UnaryOperator<byte[]> convert;
     private @Nullable Cursor cursor;
     private byte @Nullable [] from;
     private byte[] key = {};
     private byte[] value = {};
 
-    RowEntries(EngineReader engine, Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
+    RowEntries(
+            EngineReader engine,
+            Bucket bucket,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            UnaryOperator<byte[]> convert) {
+        this.convert = convert;
         this.engine = engine;
         this.bucket = bucket;
         this.from = from;
@@ -35,7 +43,7 @@ final class RowEntries implements BoltEntries {
             return false;
         }
         key = open.key();
-        value = open.value();
+        value = convert.apply(open.value());
         return true;
     }
 

@@ -33,6 +33,11 @@ public record Lease(long id, long ttlSeconds, long remainingSeconds) {
         }
     }
 
+    /** The lease after a recovery, which may have lost a renewal since the checkpoint. */
+    public Lease withoutCheckpoint() {
+        return withRemaining(0);
+    }
+
     Lease withRemaining(long seconds) {
         return new Lease(id, ttlSeconds, seconds);
     }
@@ -42,7 +47,7 @@ public record Lease(long id, long ttlSeconds, long remainingSeconds) {
         return remainingSeconds > 0 ? remainingSeconds : ttlSeconds;
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         int size = CodedOutputStream.computeInt64Size(ID, id)
                 + CodedOutputStream.computeInt64Size(TTL, ttlSeconds)
                 + (remainingSeconds == 0 ? 0 : CodedOutputStream.computeInt64Size(REMAINING_TTL, remainingSeconds));

@@ -1,5 +1,6 @@
 package io.metastore.storage.lease;
 
+import com.google.common.collect.Sets;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -154,6 +156,15 @@ public final class Lessor {
             put(batch, checkpointed);
             notifications.add(listener -> listener.checkpointed(checkpointed));
         });
+    }
+
+    /** Gives every lease its full TTL again. */
+    public void clearCheckpoints(EngineBatch batch) {
+        for (long id : Sets.union(leases.keySet(), Set.copyOf(changes.keySet()))) {
+            if (findNow(id).filter(lease -> lease.remainingSeconds() > 0).isPresent()) {
+                checkpoint(batch, id, 0);
+            }
+        }
     }
 
     /**

@@ -354,6 +354,7 @@ public final class StateTxn {
             // Leases can expire before the first member of a restored cluster gets here.
             keys.skip(new RevisionGaps.Gap(
                     after == 0 ? revision : Math.min(after, revision), next.applyAsLong(revision)));
+            leases.clearCheckpoints(keys.batch()); // the lost entries may have renewed the leases
             compactGapsIfHeld();
         }
     }

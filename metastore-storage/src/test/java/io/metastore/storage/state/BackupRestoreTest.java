@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.storage.auth.AuthChanges;
 import io.metastore.storage.backup.Backup;
@@ -67,6 +68,7 @@ class BackupRestoreTest {
                 original.apply(Commands.put("afterwards=1"));
                 original.apply(Commands.delete("afterwards"));
             });
+            clearCheckpoints(original);
             try (KvEngine engine = new MemoryEngine();
                     StateMachine restored = restore(engine, file, 0)) {
                 assertThat(restored.store().currentRevision()).isEqualTo(before);
@@ -88,6 +90,7 @@ class BackupRestoreTest {
         try (Machine original = new Machine()) {
             log.subList(0, 200).forEach(entry -> entry.commands().forEach(original::apply));
             Path file = write(original, () -> {});
+            clearCheckpoints(original);
             try (KvEngine engine = new MemoryEngine();
                     StateMachine restored = restore(engine, file, 0)) {
                 original.state.store().compactor().start();
@@ -110,6 +113,14 @@ class BackupRestoreTest {
                 assertThat(restored.dbSizeInUse()).isPositive();
             }
         }
+    }
+
+    /** A restored lease has its full TTL. */
+    private static void clearCheckpoints(Machine machine) {
+        LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
+        machine.state.leases().all().forEach(lease -> request.addCheckpointsBuilder()
+                .setID(lease.id()));
+        machine.apply(new Command.LeaseCheckpoint(request.build()));
     }
 
     private static void assertSameHistory(StateMachine original, StateMachine restored) {

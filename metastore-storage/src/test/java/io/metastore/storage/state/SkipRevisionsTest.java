@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.LeaseCheckpointRequest;
+import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.RevisionGaps;
 import java.nio.ByteBuffer;
@@ -43,6 +46,19 @@ class SkipRevisionsTest {
         assertThat(state.store().currentRevision()).isEqualTo(900);
         put();
         assertThat(state.store().currentRevision()).isEqualTo(901);
+    }
+
+    @Test
+    void skipGivesLeasesTheirFullTtl() {
+        apply(new Command.LeaseGrant(
+                LeaseGrantRequest.newBuilder().setID(5).setTTL(60).build()));
+        LeaseCheckpointRequest.Builder checkpoint = LeaseCheckpointRequest.newBuilder();
+        checkpoint.addCheckpointsBuilder().setID(5).setRemainingTTL(9);
+        apply(new Command.LeaseCheckpoint(checkpoint.build()));
+
+        apply(new Command.SkipRevisions(0, 900));
+
+        assertThat(state.leases().all()).containsExactly(new Lease(5, 60, 0));
     }
 
     @Test

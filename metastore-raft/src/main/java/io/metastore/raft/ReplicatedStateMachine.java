@@ -74,5 +74,13 @@ public interface ReplicatedStateMachine {
     /** Replaces the whole state with the output of {@link #save}; called only if {@code index} is newer. */
     void load(Path dir, long index, long term) throws IOException;
 
+    /**
+     * The first entry of a leader whose cluster may have lost committed entries, because a voter runs on an older copy of its
+     * files. Called on any thread, and must not block.
+     */
+    default ByteBuffer recoveryEntry() {
+        return ByteBuffer.allocate(0);
+    }
+
     void leadershipChanged(Leadership leadership);
 }

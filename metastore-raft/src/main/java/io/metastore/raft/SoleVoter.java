@@ -13,10 +13,7 @@ import io.metastore.raft.log.LogOptions;
 import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
 
 /**
  * Makes a stopped member the only voter, after its peers are permanently lost (etcd: server/etcdserver/bootstrap.go,
@@ -46,40 +43,6 @@ public final class SoleVoter {
             } finally {
                 lock.close();
             }
-        } catch (IOException e) {
-            throw new RaftStartException(String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    /**
-     * Whether the other members could have committed an entry without this one. They could not if it was one of at most two
-     * voters. Changes no entry.
-     *
-     * @throws RaftStartException if the files are corrupt
-     */
-    public static boolean mayLackCommittedEntries(RaftConfig config, ReplicatedStateMachine machine)
-            throws RaftStartException {
-        try {
-            StartChecks checks = StartChecks.read(config.dir(), machine);
-            if (checks.term() == 0) {
-                return false; // there is nothing to force
-            }
-            Set<PeerId> voters = new HashSet<>(checks.snapshotVoters());
-            try (SegmentedLog log = openLog(config)) {
-                for (long index : log.markedIndexes()) {
-                    LogEntry entry = JraftLogStorage.decode(index, Objects.requireNonNull(log.read(index)));
-                    if (index > checks.snapshotIndex() && entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
-                        if (index <= machine.appliedIndex()) {
-                            voters.clear(); // a later configuration may be uncommitted, so the one before it still
-                            // counts
-                        }
-                        voters.addAll(entry.getPeers());
-                        voters.addAll(Objects.requireNonNullElse(entry.getOldPeers(), List.of()));
-                    }
-                }
-            }
-            List<Long> ids = voters.stream().map(PeerIds::memberId).distinct().toList();
-            return ids.size() > 2 || !(ids.isEmpty() || ids.contains(config.memberId()));
         } catch (IOException e) {
             throw new RaftStartException(String.valueOf(e.getMessage()), e);
         }

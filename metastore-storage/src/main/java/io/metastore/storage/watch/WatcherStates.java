@@ -110,7 +110,7 @@ final class WatcherStates {
             }
             for (int slot = group.size() - 1; slot >= 0; slot--) {
                 Watcher watcher = group.watcher(slot);
-                if (watcher.next() <= newRevision) {
+                if (watcher.next() <= newRevision && !cancelIfLost(watcher, Math.max(watcher.next(), from))) {
                     resumeAt(watcher, Math.max(watcher.next(), from));
                 }
             }
@@ -122,12 +122,18 @@ final class WatcherStates {
         long compacted = history.compactedRevision();
         if (watcher.next() < compacted) {
             compacted(watcher, compacted);
-        } else if (history.gaps().contains(watcher.next() - 1) && history.gaps().contains(watcher.next())) {
-            // Its client has seen a lost revision. A watch from the first revision of a gap has seen none.
-            compacted(watcher, history.gaps().roundUp(watcher.next()));
-        } else {
+        } else if (!cancelIfLost(watcher, watcher.next())) {
             resumeAt(watcher, watcher.next());
         }
+    }
+
+    /** Cancels a watch whose client has seen a lost revision. A watch from the first revision of a gap has seen none. */
+    private boolean cancelIfLost(Watcher watcher, long next) {
+        boolean lost = history.gaps().contains(next - 1) && history.gaps().contains(next);
+        if (lost) {
+            compacted(watcher, history.gaps().roundUp(next));
+        }
+        return lost;
     }
 
     /** Moves the cursor, and assigns the watcher its state according to it. */

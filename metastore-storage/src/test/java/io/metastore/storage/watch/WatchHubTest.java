@@ -404,6 +404,20 @@ class WatchHubTest {
     }
 
     @Test
+    void openWatchAfterALostRevisionIsCanceledByTheSkip() {
+        store.write("put a 1");
+        client.create(everything().setWatchId(3).setStartRevision(3));
+        client.create(everything().setWatchId(4).setStartRevision(4));
+        var unused = newResponses();
+
+        store.history.skipTo(900);
+        store.install("put a 2");
+
+        assertThat(newResponses())
+                .containsExactlyInAnyOrder("4 h 0 canceled compact_revision 900", "3 h 901: PUT a@901=2");
+    }
+
+    @Test
     void aStartAtTheCompactRevisionIsServed() {
         store.write("put a 1");
         store.write("put a 2");

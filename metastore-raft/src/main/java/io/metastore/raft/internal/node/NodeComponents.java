@@ -129,6 +129,7 @@ public final class NodeComponents {
         reads = barriers.create(config, rounds, threads.timer());
         commitBroadcaster = CommitIndexBroadcaster.of(node);
         appender = new LeaderAppender(node, threads.node(), commitBroadcaster::broadcast);
+        node.onElected(this::recoverIfNeeded);
         proposals = new ProposalAdmission(nodeStatus, appender, config.maxInFlightBytes());
 
         snapshotFiles = new SnapshotFiles(
@@ -172,6 +173,14 @@ public final class NodeComponents {
                 observer,
                 lag);
         listening = config.transport().listen(config.memberId(), peerRequests);
+    }
+
+    private long recoverIfNeeded(long term) {
+        long index = voteGuard.recoveryIndex(term);
+        if (index > 0) {
+            appender.append(new LeaderAppender.Append(machine.recoveryEntry(), term, status -> {}, rejection -> {}));
+        }
+        return index;
     }
 
     private void failed() {

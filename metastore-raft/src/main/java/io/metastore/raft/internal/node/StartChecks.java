@@ -1,7 +1,5 @@
 package io.metastore.raft.internal.node;
 
-import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.metastore.raft.RaftStartException;
 import io.metastore.raft.ReplicatedStateMachine;
 import io.metastore.raft.internal.snapshot.MetaChecksum;
@@ -13,10 +11,8 @@ import io.metastore.raft.log.LogRecord;
 import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Refuses to start a member whose log, vote, snapshot and state are inconsistent. */
@@ -26,7 +22,6 @@ public final class StartChecks {
     private final long appliedIndex;
     private final long appliedTerm;
     private final @Nullable SnapshotManifest snapshot;
-    private final SnapshotMeta snapshotMeta;
     private final @Nullable Vote vote;
 
     private StartChecks(Path dir, ReplicatedStateMachine machine) throws IOException {
@@ -35,9 +30,9 @@ public final class StartChecks {
         this.appliedTerm = machine.appliedTerm();
         Optional<Path> newest = SnapshotFiles.newest(Directories.snapshot(dir));
         this.snapshot = newest.isPresent() ? SnapshotManifest.read(newest.get()) : null;
-        this.snapshotMeta = snapshot == null
-                ? SnapshotMeta.getDefaultInstance()
-                : MetaChecksum.verify(newest.orElseThrow(), snapshot);
+        if (snapshot != null) {
+            var unused = MetaChecksum.verify(newest.orElseThrow(), snapshot);
+        }
         this.vote = Vote.read(Directories.meta(dir));
     }
 
@@ -58,13 +53,6 @@ public final class StartChecks {
     /** Index of the last entry in the newest snapshot, 0 without one. */
     public long snapshotIndex() {
         return snapshot == null ? 0 : snapshot.index();
-    }
-
-    /** The voters of the newest snapshot's configuration. */
-    public List<PeerId> snapshotVoters() {
-        return Stream.concat(snapshotMeta.getPeersList().stream(), snapshotMeta.getOldPeersList().stream())
-                .map(PeerId::parsePeer)
-                .toList();
     }
 
     /**

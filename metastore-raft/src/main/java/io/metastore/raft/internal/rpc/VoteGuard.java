@@ -87,6 +87,11 @@ public final class VoteGuard {
         marks.leaderKnown();
     }
 
+    /** See {@link VoterMarks#recoveryIndex}. */
+    public long recoveryIndex(long term) {
+        return marks.recoveryIndex(term);
+    }
+
     public void flush() {
         file.flush();
     }

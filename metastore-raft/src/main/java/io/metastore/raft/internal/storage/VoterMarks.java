@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * log of them, may count every vote: no entry that still exists can then be lost. These rules only withhold votes, so each
  * election that they allow is also one of Raft.
  *
+ * <p>The copies may still have lost entries that no member remembers. So a candidate that wins while it knows of a voter that
+ * has gone back begins its term with a <em>recovery entry</em>, and that voter has not caught up until it has this entry.
+ *
  * <p>It does no I/O and reads no clock. Thread-safe.
  *
  * <p>A copy that was taken after the lagging member had stopped passes too,
@@ -63,7 +66,7 @@ public class VoterMarks {
     }
 
     /** A peer's log ended at {@code theirs} when this member's ended at {@code own}. */
-    private record Sighting(Position theirs, Position own, long time) {}
+    private record Sighting(Report theirs, Position own, long time) {}
 
     private final long self;
     private final Supplier<Position> log;
@@ -76,6 +79,10 @@ public class VoterMarks {
     private final Map<Long, Report> supporters = new HashMap<>();
 
     private long campaignTerm;
+
+    /** The index of the recovery entry, if the campaign in {@link #campaignTerm} needs one; otherwise 0. */
+    private long recoveryIndex;
+
     private volatile boolean wentBack;
 
     /** The entry with which a member that went back has caught up; null until it has met a leader. */
@@ -117,7 +124,14 @@ public class VoterMarks {
         merge(held);
         wentBack = false;
         target = null;
-        return report(false);
+        Position last = log.get();
+        return new Report(
+                new Position(last.term, Math.max(last.index, recoveryIndex)), check(), false, Map.copyOf(marks));
+    }
+
+    /** The index of the recovery entry with which this member must begin a term that it has won; 0 if it needs none. */
+    public synchronized long recoveryIndex(long term) {
+        return term == campaignTerm ? recoveryIndex : 0;
     }
 
     /**
@@ -126,6 +140,7 @@ public class VoterMarks {
      * @param leader its report; the term of {@link Report#last} is the leader's
      */
     public synchronized void follow(Report leader) {
+        recoveryIndex = 0;
         if (!leader.marks.isEmpty()) {
             forgetBeyond(leader.last);
         }
@@ -156,7 +171,7 @@ public class VoterMarks {
     public synchronized void hear(long member, Report report, long now) {
         merge(report.marks);
         sightings.values().removeIf(sighting -> now - sighting.time > sightingLife);
-        sightings.put(member, new Sighting(report.last, log.get(), now));
+        sightings.put(member, new Sighting(report, log.get(), now));
     }
 
     /** Forgets the logs of the peers, which a leader changes. */
@@ -178,6 +193,7 @@ public class VoterMarks {
         if (!preVote && term > campaignTerm) {
             campaignTerm = term;
             supporters.clear();
+            recoveryIndex = 0;
         }
         boolean doubtful = check()
                 || hasGoneBack(voter, report)
@@ -186,8 +202,16 @@ public class VoterMarks {
         boolean counts = !doubtful || isNewestOf(voters, now);
         if (counts && !preVote && term == campaignTerm) {
             supporters.put(voter, report);
+            if (log.get().term < term && (doubtful || hasSeenOlderCopy(voters))) {
+                recoveryIndex = log.get().index + 2; // after the configuration entry with which every term begins
+            }
         }
         return counts;
+    }
+
+    private boolean hasSeenOlderCopy(Set<Long> voters) {
+        return sightings.entrySet().stream()
+                .anyMatch(seen -> voters.contains(seen.getKey()) && hasGoneBack(seen.getKey(), seen.getValue().theirs));
     }
 
     protected boolean isNewestOf(Set<Long> voters, long now) {
@@ -195,7 +219,7 @@ public class VoterMarks {
         sightings.values().removeIf(seen -> now - seen.time > sightingLife || !seen.own.equals(own));
         // The voters of an older copy can lack a member that was promoted later, so every known log counts.
         return voters.stream().allMatch(voter -> voter == self || sightings.containsKey(voter))
-                && sightings.values().stream().noneMatch(seen -> own.isBefore(seen.theirs));
+                && sightings.values().stream().noneMatch(seen -> own.isBefore(seen.theirs.last));
     }
 
     private boolean hasGoneBack(long member, Report report) {

@@ -30,6 +30,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongConsumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +43,12 @@ public final class PatchedNode extends NodeImpl {
     private final NodeInternals internals = new NodeInternals(this);
     private volatile boolean initialized;
     private volatile Leadership lastElection = new Leadership(0, 0, false, false);
+
+    private volatile LongUnaryOperator onElected = term -> 0;
+
+    // Guarded by the node lock: in that term, reads wait until that index is committed.
+    private long electedTerm;
+    private long firstReadIndex;
 
     public PatchedNode(String group, PeerId self) {
         super(group, self);
@@ -323,6 +330,29 @@ public final class PatchedNode extends NodeImpl {
         }
     }
 
+    /**
+     * Sets a task that runs when this member has won the votes of its peers, before any proposal is appended. It receives the
+     * term, and returns the index that reads must wait for.
+     */
+    public void onElected(LongUnaryOperator task) {
+        onElected = task;
+    }
+
+    @Override
+    public void handleRequestVoteResponse(PeerId voter, long term, RequestVoteResponse response) {
+        writeLock.lock();
+        try {
+            boolean wasLeader = isLeader(false);
+            super.handleRequestVoteResponse(voter, term, response);
+            if (!wasLeader && isLeader(false)) {
+                electedTerm = term;
+                firstReadIndex = onElected.applyAsLong(term);
+            }
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
     /** Writes a new term and the vote in it at once. jraft writes them separately, which doubles the fsyncs. */
     @Override
     public Message handleRequestVoteRequest(RequestVoteRequest request) {
@@ -404,6 +434,7 @@ public final class PatchedNode extends NodeImpl {
     private boolean canServeReadIndex() {
         ConfigurationEntry latest = latestConfiguration();
         return latest.getConf().contains(getServerId())
+                && (electedTerm != internals.term() || firstReadIndex <= lastQuorumIndex())
                 && (latest.getConf().size() > 1 || latest.getId().getIndex() <= commitIndex());
     }
 }

@@ -189,9 +189,9 @@ class ContinuousBackupIT {
                 .build()
                 .start()) {
             RangeResponse range = range(channel(restored), 0);
-            assertThat(range.getHeader().getRevision()).isEqualTo(102);
+            assertThat(range.getHeader().getRevision()).isGreaterThan(102);
             assertThat(range.getKvsList()).extracting(KeyValue::getModRevision).containsExactly(2L);
-            awaitBackup(102, shared());
+            awaitBackup(range.getHeader().getRevision(), shared());
         }
         assertThat(backup("verify", shared())).contains("Timeline 2 (current), from revision 2 of timeline 1");
     }

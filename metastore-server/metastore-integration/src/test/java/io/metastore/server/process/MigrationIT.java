@@ -151,6 +151,9 @@ class MigrationIT {
 
             assertThat(etcdutl("hashkv", snapshot))
                     .startsWith(hash(member.runBy(Binaries.metastore()).start()) + ",");
+            long skipped = Long.parseLong(
+                    ctl(member, "get", "a", "-wjson").split("\"revision\":")[1].split(",")[0]);
+            assertThat(skipped).as("the revision after etcdutl's restore").isGreaterThan(3);
             assertThat(offline("defrag", "--data-dir=" + data).err()).contains("in use by another process");
             ctl(member, "compact", "--physical", "3");
             ctl(member, "put", "a", "3");
@@ -161,7 +164,8 @@ class MigrationIT {
             Path ourEtcdutl = Path.of(Binaries.metastore().command().get(0)).resolveSibling("etcdutl");
             ToolRun.of(directory, ourEtcdutl, "--data-dir", data.toString(), "defrag")
                     .output();
-            assertThat(offline("hashkv", data + "/member/snap/db").output()).isEqualTo(hash + ", 4, 3\n");
+            assertThat(offline("hashkv", data + "/member/snap/db").output())
+                    .isEqualTo(hash + ", " + (skipped + 1) + ", 3\n");
             assertThat(dbSize(member.start())).isLessThan(size - 90_000);
         }
     }

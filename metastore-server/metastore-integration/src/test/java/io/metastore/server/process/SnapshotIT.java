@@ -180,7 +180,7 @@ class SnapshotIT {
 
     /** The bump must also survive the next snapshot, in which etcd stores it as a record without a key. */
     @Test
-    void bumpedRevisionMatchesEtcdutl() throws Exception {
+    void bumpCompactsAsEtcdutlDoesAndIsAMinimum() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         long before;
         try (ProcessMember member = member(Binaries.metastore(), "source").start()) {
@@ -193,13 +193,15 @@ class SnapshotIT {
                 RangeRequest.newBuilder().setKey(text("a")).setRevision(before).build();
         for (String target : List.of("metastore", "etcd")) {
             Path next = directory.resolve(target + ".db");
+            long bumped;
             try (ProcessMember member = member(program(target), "in-" + target)) {
                 Run restored = restore(target, member, snapshot, "--bump-revision=1000", "--mark-compacted");
                 assertThat(restored.exitCode()).as(restored.err()).isZero();
 
                 member.start();
 
-                assertThat(revision(member)).as(target).isEqualTo(before + 1000);
+                bumped = revision(member);
+                assertThat(Long.signum(bumped - (before + 1000))).as(target).isEqualTo(target.equals("etcd") ? 0 : 1);
                 assertThat(count(member)).as(target).isEqualTo(2);
                 assertThatThrownBy(() -> withKv(member, kv -> kv.range(old).getCount()))
                         .as(target)
@@ -214,7 +216,7 @@ class SnapshotIT {
 
                 member.start();
 
-                assertThat(revision(member)).as("restored from %s", target).isEqualTo(before + 1001);
+                assertThat(revision(member)).as("restored from %s", target).isEqualTo(bumped + 1);
                 assertThat(count(member)).as("restored from %s", target).isEqualTo(3);
             }
         }

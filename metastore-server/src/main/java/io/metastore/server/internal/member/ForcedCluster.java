@@ -41,23 +41,9 @@ public final class ForcedCluster {
             throws StartException, RaftStartException, IOException {
         long self = raft.memberId();
         boolean hasNewId = !Identity.read(data).equals(seat.identity());
-        List<Command> commands = new ArrayList<>();
-        if (hasNewId) {
-            // Without URLs at first. If m1 was removed and m2 has replaced it, m2 has those URLs until the next command
-            // drops it.
-            commands.add(new Command.AddMember(seat.members().get(0).withPeerUrls(List.of()), 0));
-        }
-        commands.add(new Command.KeepOnlyMember(self));
-        if (seat.place() instanceof Seat.Forced forced) {
-            commands.add(new Command.UpdateMember(self, Bootstrap.texts(forced.newUrls())));
-        }
-        commands.addAll(history);
-        if (!seat.isForcedCopy() && SoleVoter.mayLackCommittedEntries(raft, machine)) {
-            // An older release must refuse the directory before its log has a command that it cannot read.
-            Identity.read(data).write(data, FeatureLevel.supported());
-            commands.add(Command.SkipRevisions.at(Instant.now(), 0));
-        }
-        byte[] entry = CommandCodec.encode(self, 0, commands);
+        // An older release must refuse the directory before its log has a command that it cannot read.
+        Identity.read(data).write(data, Math.max(Identity.levelOf(data), FeatureLevel.REVISION_GAPS));
+        byte[] entry = CommandCodec.encode(self, 0, commands(seat, hasNewId, history, Instant.now()));
         SoleVoter.force(raft, machine, ByteBuffer.wrap(entry));
         if (hasNewId) {
             seat.identity().write(data, Identity.levelOf(data));
@@ -75,5 +61,23 @@ public final class ForcedCluster {
                 "forced a new single-member cluster; unless this is a copy, keep the other members of the previous"
                         + " cluster stopped, and move their data aside member={}",
                 Long.toHexString(self));
+    }
+
+    /** Every force skips revisions, because even the directory of a sole voter can be an older copy. */
+    static List<Command> commands(Seat seat, boolean hasNewId, List<Command> history, Instant now) {
+        long self = seat.identity().memberId();
+        List<Command> commands = new ArrayList<>();
+        if (hasNewId) {
+            // Without URLs at first. If m1 was removed and m2 has replaced it, m2 has those URLs until the next command
+            // drops it.
+            commands.add(new Command.AddMember(seat.members().get(0).withPeerUrls(List.of()), 0));
+        }
+        commands.add(new Command.KeepOnlyMember(self));
+        if (seat.place() instanceof Seat.Forced forced) {
+            commands.add(new Command.UpdateMember(self, Bootstrap.texts(forced.newUrls())));
+        }
+        commands.addAll(history);
+        commands.add(Command.SkipRevisions.at(now, 0));
+        return commands;
     }
 }

@@ -66,12 +66,6 @@ public record Seat(Identity identity, List<Member> members, List<URI> announced,
         return place instanceof Displaced displaced ? displaced.listed : List.of();
     }
 
-    /** Whether the force of this start acts on a copy, which keeps no URL of the members that it drops. */
-    boolean isForcedCopy() {
-        return !former.isEmpty()
-                && former.stream().allMatch(member -> member.peerUrls().isEmpty());
-    }
-
     /** The listed URLs of a {@link Moved} server; otherwise none. */
     List<URI> listedIfMoved() {
         return place instanceof Moved moved ? moved.listed : List.of();

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +32,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Applies committed entries to the store and notifies waiting clients. Runs on Raft's one apply thread.
@@ -41,6 +44,8 @@ public final class Applier implements ReplicatedStateMachine {
 
     /** The subdirectory of a snapshot that holds the engine's checkpoint. The engine must create it itself. */
     private static final String STATE = "state";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
 
     private final StateMachine state;
     private final OwnProposals own;
@@ -350,6 +355,13 @@ public final class Applier implements ReplicatedStateMachine {
     /** Whether a Raft snapshot is being loaded in place of the state. */
     public boolean isLoading() {
         return loading;
+    }
+
+    @Override
+    public ByteBuffer recoveryEntry() {
+        LOG.warn("a member runs on an older copy of its data, so writes may be lost; skipping revisions");
+        return ByteBuffer.wrap(
+                CommandCodec.encode(own.memberId(), 0, List.of(Command.SkipRevisions.at(Instant.now(), 0))));
     }
 
     @Override

@@ -105,6 +105,10 @@ public final class OwnProposals {
         }
     }
 
+    long memberId() {
+        return memberId;
+    }
+
     /**
      * Removes and returns the proposal of an entry; null if another member made the entry, or no caller waits for it.
      */

@@ -46,6 +46,10 @@ record SimulatedLog(
         return new SimulatedLog(history, index + 1, members, removed, dropped, with(writes, id), alarmed);
     }
 
+    SimulatedLog next() {
+        return alarm(alarmed);
+    }
+
     SimulatedLog alarm(boolean active) {
         return new SimulatedLog(history, index + 1, members, removed, dropped, writes, active);
     }

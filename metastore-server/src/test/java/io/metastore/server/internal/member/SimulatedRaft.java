@@ -80,7 +80,9 @@ final class SimulatedRaft {
         followers.stream()
                 .filter(follower -> follower.volume.log == null)
                 .forEach(joiner -> world.network.replayOldList(joiner, current));
-        commit(pod, current);
+        // The configuration entry and the recovery entry.
+        boolean recovers = world.exchangesMarks && pod.process.marks.recoveryIndex(terms) > 0;
+        commit(pod, recovers ? current.next().next() : current);
         return true;
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.backup;
 
+import io.metastore.raft.DirectoryLock;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.StartException;
@@ -33,6 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 record MemberRestore(Settings settings, Progress progress) {
     private static final Logger LOG = LoggerFactory.getLogger(MemberRestore.class);
+    private static final String LOCK = "lock";
 
     /**
      * The restore options, named as in etcdutl.
@@ -57,13 +59,34 @@ record MemberRestore(Settings settings, Progress progress) {
      * @throws IOException if the directory is not empty or the snapshot is corrupt; the restore then removes its files
      */
     void run() throws ConfigException, IOException, StartException {
+        requireFree();
+        boolean existed = Files.exists(settings.dataDir());
+        DirectoryLock lock = DataDirectory.lockForRestore(settings.dataDir());
+        try (lock) {
+            try {
+                requireFree(); // another restore may have finished meanwhile
+                restore(OptionalLong.empty());
+            } finally {
+                Files.delete(settings.dataDir().resolve(LOCK));
+                if (!existed && isFree(settings.dataDir())) {
+                    FileTrees.delete(settings.dataDir());
+                }
+            }
+        }
+        if (!settings.bumpRevision().equals(OptionalLong.of(0))) {
+            LOG.info(
+                    "the restored cluster will skip to a revision with 14 digits; if a client holds revisions in 32 bits,"
+                            + " as Vineyard does, restore with --bump-revision=0 instead");
+        }
+    }
+
+    private void requireFree() throws IOException {
         if (!isFree(settings.dataDir())) {
             throw new IOException("data-dir \"%s\" not empty or could not be read".formatted(settings.dataDir()));
         }
-        restore(OptionalLong.empty());
     }
 
-    /** Like {@link #run}, but the data directory may have files other than a member's. See {@link StagedMember#write}. */
+    /** Like {@link #run}, but the caller holds the lock, and the data directory may have files other than a member's. See {@link StagedMember#write}. */
     void restore(OptionalLong heapBytes) throws ConfigException, IOException, StartException {
         InitialCluster cluster = InitialCluster.of(settings.initialCluster(), settings.clusterToken());
         List<URI> ownUrls = cluster.requireFounder(settings.name(), InitialCluster.peerUrls(settings.peerUrls()));
@@ -73,7 +96,6 @@ record MemberRestore(Settings settings, Progress progress) {
                 .toList();
         Path work = DataDirectory.restoreDirectory(settings.dataDir());
         boolean retry = Files.exists(work);
-        boolean existed = Files.exists(settings.dataDir());
         boolean walDirExisted = settings.walDir().map(Files::exists).orElse(true);
         StagedMember staged = new StagedMember(work, settings.dataDir(), settings.walDir());
         Path snapshot;
@@ -109,9 +131,6 @@ record MemberRestore(Settings settings, Progress progress) {
             if (!walDirExisted) {
                 Files.deleteIfExists(settings.walDir().orElseThrow());
             }
-            if (!existed) {
-                Files.deleteIfExists(settings.dataDir());
-            }
             throw failure;
         } finally {
             progress.end();
@@ -127,8 +146,7 @@ record MemberRestore(Settings settings, Progress progress) {
             return false;
         }
         try (var files = Files.list(directory)) {
-            return files.allMatch(
-                    Set.of(DataDirectory.restoreDirectory(directory), directory.resolve("lock"))::contains);
+            return files.allMatch(Set.of(DataDirectory.restoreDirectory(directory), directory.resolve(LOCK))::contains);
         }
     }
 }

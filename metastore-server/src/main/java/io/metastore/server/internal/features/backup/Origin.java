@@ -6,13 +6,17 @@ import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
+import io.metastore.storage.state.Command;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The point of an earlier history from which a member was restored. Continuous backup copies it into the backup
@@ -26,6 +30,9 @@ import java.util.Optional;
 public record Origin(long index, long term, long revision, long millis, long parent) {
 
     private static final String SKIP_AFTER = "skip-after";
+
+    /** The clock of {@link Command.SkipRevisions} passed this in 2023, and no cluster writes that many revisions. */
+    private static final long FROM_THE_CLOCK = 10_000_000_000_000L;
 
     public static Location fileIn(Path memberDirectory) {
         return Location.of(memberDirectory.resolve("restored-from"));
@@ -53,17 +60,31 @@ public record Origin(long index, long term, long revision, long millis, long par
         return new Origin(scan.index, scan.term, revision, millis, parent);
     }
 
-    void writeTo(Path memberDirectory, boolean skipsRevisions) throws IOException {
-        Map<String, Long> fields = new HashMap<>(toMarker().fields());
-        if (skipsRevisions) {
-            fields.put(SKIP_AFTER, revision);
-        }
-        new Marker(fields).write(fileIn(memberDirectory));
+    void writeTo(Path memberDirectory, OptionalLong bump) throws IOException {
+        toMarker(bump).write(fileIn(memberDirectory));
     }
 
-    /** The revision after which a restored member's cluster must skip revisions; 0 if it keeps etcd's numbers. */
-    public static long skipsAfter(Marker marker) {
-        return marker.fields().getOrDefault(SKIP_AFTER, 0L);
+    /**
+     * The amount that a restore adds for {@code --bump-revision}. A revision that came from the clock gains only 1, and then
+     * skips to the clock. One billion would take it hours ahead, so that the next restore or force would go back.
+     */
+    public long added(OptionalLong bump) {
+        return Math.min(bump.orElse(0), revision < FROM_THE_CLOCK ? Long.MAX_VALUE : 1);
+    }
+
+    /** The marker of a member that was restored with this {@code --bump-revision}. Only a bump of 0 turns the skip off. */
+    public Marker toMarker(OptionalLong bump) {
+        Map<String, Long> fields = new HashMap<>(toMarker().fields());
+        if (!bump.equals(OptionalLong.of(0))) {
+            fields.put(SKIP_AFTER, revision + added(bump));
+        }
+        return new Marker(fields);
+    }
+
+    /** The command with which a restored member's cluster skips revisions; none if it keeps etcd's numbers. */
+    public static List<Command> skipOf(Marker marker, Instant now) {
+        long after = marker.fields().getOrDefault(SKIP_AFTER, 0L);
+        return after > 0 ? List.of(Command.SkipRevisions.at(now, after)) : List.of();
     }
 
     public Marker toMarker() {

@@ -76,7 +76,7 @@ public final class RestoreOptions {
                                 "--bump-revision",
                                 Long.class,
                                 "0",
-                                "Amount to add to the snapshot's revision; 0 gives etcd's numbers. Without this option, the cluster skips all revisions that it may have used before."))
+                                "Amount to add to a revision of up to 13 digits. The cluster then skips all revisions that it may have used before, unless this is 0."))
                 .addOption(
                         flagWithValue(
                                 "--mark-compacted",

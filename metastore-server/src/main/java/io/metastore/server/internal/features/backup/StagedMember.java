@@ -49,7 +49,7 @@ public final class StagedMember {
      * Writes the state, the Raft files and the identity.
      *
      * @param heapBytes the share of the memory engine, which then builds the state; empty for RocksDB
-     * @param bumpRevision as in etcdutl; if it is empty, the cluster skips revisions before it first serves
+     * @param bumpRevision as in etcdutl; unless it is 0, the cluster also skips revisions before it first serves
      */
     public void write(
             OptionalLong heapBytes,
@@ -64,6 +64,7 @@ public final class StagedMember {
                 .map(Member::id)
                 .toList();
         long index = members.size();
+        Origin origin = Origin.of(file, System.currentTimeMillis());
         try (DataDirectory data = DataDirectory.open(staging)) {
             data.logLocation().keepIn(walDir, identity.memberId());
 
@@ -71,7 +72,7 @@ public final class StagedMember {
                     ? new MemoryEngine()
                     : RocksEngine.open(data.state(), OfflineBudget.engine())) {
                 progress.begin("restoring", file.totalBytes());
-                StateMachine.restore(engine, file, members, bumpRevision.orElse(0), index, TERM, bytes -> {
+                StateMachine.restore(engine, file, members, origin.added(bumpRevision), index, TERM, bytes -> {
                     heapBytes.ifPresent(share -> HeapSpaceGuard.requireFit(engine, share, "the backup"));
                     progress.at(bytes);
                 });
@@ -83,7 +84,7 @@ public final class StagedMember {
                     }
                 });
             }
-            Origin.of(file, System.currentTimeMillis()).writeTo(staging.resolve("member"), bumpRevision.isEmpty());
+            origin.writeTo(staging.resolve("member"), bumpRevision);
             identity.write(data, Identity.NEVER_STARTED);
             if (walDir.isPresent()) {
                 relinkLog(data);

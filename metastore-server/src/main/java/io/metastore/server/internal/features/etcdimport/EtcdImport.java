@@ -120,7 +120,12 @@ public final class EtcdImport {
             LOG.info("importing etcd data directory dataDir={} bytes={}", dataDir, file.totalBytes());
             ImportCheck.Result checked = ImportCheck.run(wal, file, member.resolve("snap"), progress);
             staged.write(
-                    OptionalLong.empty(), file, checked.identity(), checked.members(), OptionalLong.of(0), progress);
+                    OptionalLong.empty(),
+                    file,
+                    checked.identity(),
+                    checked.members(),
+                    checked.bumpRevision(),
+                    progress);
             try (DataDirectory data = DataDirectory.open(staging)) {
                 checked.identity().write(data); // this release starts the member, so its level applies
                 data.marks().noteImported();

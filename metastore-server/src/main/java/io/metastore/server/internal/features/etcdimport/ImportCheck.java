@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
@@ -38,12 +39,20 @@ public final class ImportCheck implements EtcdWal.Visitor {
     private final NavigableMap<Long, EtcdMemberChange> memberChanges = new TreeMap<>();
     private final NavigableMap<Long, ProtoFields> snapshots = new TreeMap<>();
     private Identity original = new Identity(0, 0);
+    private long term;
     private long commitIndex;
     private long firstIndex = NONE;
     private long firstUnapplied = NONE;
     private boolean hasV2Keys;
 
-    public record Result(Identity identity, List<Member> members) {}
+    /** The imported member, and the Raft term of its WAL. */
+    public record Result(Identity identity, List<Member> members, long term) {
+
+        /** etcdutl restores at term 1, and etcd's first election raises that. Only an import in place keeps its revision. */
+        public OptionalLong bumpRevision() {
+            return term > 1 ? OptionalLong.of(0) : OptionalLong.empty();
+        }
+    }
 
     private ImportCheck(EtcdDatabase database) {
         this.database = database;
@@ -65,7 +74,10 @@ public final class ImportCheck implements EtcdWal.Visitor {
         switch (type) {
             case METADATA -> original = new Identity(/* clusterId= */ data.number(2), /* memberId= */ data.number(1));
             case ENTRY -> append(EtcdEntry.of(data));
-            case HARD_STATE -> commitIndex = data.number(3);
+            case HARD_STATE -> {
+                term = data.number(1);
+                commitIndex = data.number(3);
+            }
             case SNAPSHOT -> snapshots.put(data.number(1), data); // by index
             default -> {} // a checksum
         }
@@ -107,7 +119,7 @@ public final class ImportCheck implements EtcdWal.Visitor {
         Hasher clusterId =
                 Hashing.sha256().newHasher().putLong(original.clusterId()).putLong(database.dataHash());
         members.forEach(member -> clusterId.putBytes(member.toProto().toByteArray()));
-        return new Result(new Identity(clusterId.hash().asLong(), original.memberId()), members);
+        return new Result(new Identity(clusterId.hash().asLong(), original.memberId()), members, term);
     }
 
     static IOException unapplied(long index, EtcdDatabase database) {

@@ -98,13 +98,14 @@ final class Promoter {
         long toClock = request.getBumpToClock()
                 ? Command.SkipRevisions.at(Instant.now(), 0).clock() - revision
                 : 0;
-        long bump = Math.max(request.getForceBump(), toClock);
+        long behind = lag.sourceRevision() - revision;
+        // A revision ahead of the clock would make the next restore or force go back.
+        long bump = toClock > Math.max(0, behind) ? toClock : request.getForceBump();
         StandbyStep step = StandbyStep.newBuilder()
                 .setForcePromotion(bump)
                 .setSequence(request.getFenceOnReturn() ? FenceKeeper.FENCE_ON_RETURN : 0)
                 .setSyncedMillis(lag.syncedMillis())
                 .build();
-        long behind = lag.sourceRevision() - revision;
         if (behind > 0 && bump <= behind) {
             throw new StandbyException("--bump-revision must exceed the standby's lag of " + behind + " revisions");
         }

@@ -45,9 +45,8 @@ final class RestoredStart {
         if (older.getProfilesCount() > 0) {
             commands.add(new Command.MergeLevels(older));
         }
-        long after = Origin.skipsAfter(origin.get());
-        if (after > 0 && members.clusterVersion().isEmpty()) {
-            commands.add(Command.SkipRevisions.at(Instant.now(), after));
+        if (members.clusterVersion().isEmpty()) {
+            commands.addAll(Origin.skipOf(origin.get(), Instant.now()));
         }
         return commands;
     }

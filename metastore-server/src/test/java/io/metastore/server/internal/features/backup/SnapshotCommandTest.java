@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.storage.backup.Backup;
@@ -97,6 +98,19 @@ class SnapshotCommandTest {
                     .startsWith("format=" + FeatureLevel.supported()));
         }
         assertThatThrownBy(start::get).isInstanceOf(ExecutionException.class);
+    }
+
+    @Test
+    void refusesADirectoryThatAnotherRestoreHasLocked() throws Exception {
+        AutoCloseable lock = DataDirectory.lockForRestore(target);
+        try (lock) {
+            assertThat(run("restore", snapshot.toString(), "--data-dir=" + target))
+                    .isNotZero();
+            assertThat(target.toFile().list()).containsExactly("lock");
+        }
+
+        assertThat(run("restore", snapshot.toString(), "--data-dir=" + target)).isZero();
+        assertThat(target.toFile().list()).containsExactly("member");
     }
 
     @Test

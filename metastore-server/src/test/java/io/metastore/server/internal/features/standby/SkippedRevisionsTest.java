@@ -5,16 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.storage.MarksFile;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.features.backup.continuous.BackupCommand;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.FileTrees;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,7 +81,7 @@ class SkippedRevisionsTest {
     }
 
     @Test
-    void explicitBumpGivesEtcdsNumbersAndKeepsAnEarlierGap() throws Exception {
+    void onlyABumpOfZeroGivesEtcdsNumbersAndItKeepsAnEarlierGap() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 1);
                 Client client = new Client(members.urls())) {
@@ -97,16 +103,17 @@ class SkippedRevisionsTest {
             assertThat(valueAt(client, saved)).isEqualTo("saved");
             assertThatThrownBy(() -> valueAt(client, start - 1)).hasMessage(EtcdError.COMPACTED.text());
 
-            members.restore(snapshot, "--bump-revision=7", "--mark-compacted");
+            long lost = client.put("a", "lost");
+            members.restore(snapshot, "--bump-revision=1000000000", "--mark-compacted");
             members.start();
-            assertThat(client.revision()).isEqualTo(start + 7);
+            assertThat(client.revision()).as("not hours ahead of the clock").isBetween(lost + 1, start + 1_000_000_000);
+            assertThatThrownBy(() -> valueAt(client, start)).hasMessage(EtcdError.COMPACTED.text());
         }
     }
 
     @ParameterizedTest
-    @CsvSource({"2, 0, false", "2, 1, false", "3, 0, true", "3, 1, true"})
-    void forceSkipsRevisionsIfOthersCouldCommitWithoutTheMember(int size, int survivor, boolean skips)
-            throws Exception {
+    @CsvSource({"1, 0", "2, 1", "3, 0", "3, 1"})
+    void everyForceSkipsRevisions(int size, int survivor) throws Exception {
         try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), size);
                 Client client = new Client(List.of(members.urls().get(survivor)))) {
             members.start();
@@ -116,13 +123,97 @@ class SkippedRevisionsTest {
             members.flags.put(Flag.FORCE_NEW_CLUSTER, "true");
             members.start(IntStream.of(survivor));
             long start = client.revision();
-            assertThat(start > last).as("revision %d after %d", start, last).isEqualTo(skips);
+            assertThat(start).isGreaterThan(last);
             assertThat(valueAt(client, last)).isEqualTo("1");
 
             members.close();
             members.start(IntStream.of(survivor));
             assertThat(client.revision()).as("after a restart").isEqualTo(start);
         }
+    }
+
+    @Test
+    void compactionInsideAGapKeepsThatManyRevisions() throws Exception {
+        Path snapshot = directory.resolve("snapshot.db");
+        try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 1);
+                Client client = new Client(members.urls())) {
+            members.start();
+            long first = client.put("a", "1");
+            client.put("a", "2");
+            long saved = client.put("a", "3");
+            client.enableAuth();
+            client.saveSnapshot(snapshot);
+            members.restore(snapshot);
+            members.start();
+            long current = client.put("a", "4");
+
+            compactPhysically(client, saved + 5); // a lost revision
+            compactPhysically(client, current - 50);
+            assertThat(valueAt(client, first)).isEqualTo("1");
+
+            compactPhysically(client, current - 3);
+            compactPhysically(client, current - 3);
+            assertThat(valueAt(client, first + 1)).isEqualTo("2");
+            assertThatThrownBy(() -> valueAt(client, first)).hasMessage(EtcdError.COMPACTED.text());
+        }
+    }
+
+    private static void compactPhysically(Client client, long revision) {
+        client.call(
+                KVGrpc.getCompactMethod(),
+                CompactionRequest.newBuilder()
+                        .setRevision(revision)
+                        .setPhysical(true)
+                        .build());
+    }
+
+    @Test
+    void membersWhoseVolumesWerePutBackSkipRevisions() throws Exception {
+        try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 3);
+                Client client = new Client(members.urls())) {
+            members.start();
+            members.close();
+            FileTrees.copy(members.dataDir(1), directory.resolve("copy1"));
+            FileTrees.copy(members.dataDir(2), directory.resolve("copy2"));
+            members.start();
+            long kept = client.put("a", "kept");
+            awaitMarksOfAllAt(members, 0);
+            members.close();
+            FileTrees.copy(members.dataDir(0), directory.resolve("copy0"));
+            members.start();
+            long lost = client.put("a", "lost");
+            assertThat(lost).as("after ordinary elections").isEqualTo(kept + 1);
+            members.close();
+            for (int i = 0; i < 3; i++) {
+                FileTrees.delete(members.dataDir(i));
+                Files.move(directory.resolve("copy" + i), members.dataDir(i));
+            }
+
+            members.start();
+
+            assertThat(client.revision()).isGreaterThan(lost);
+            assertThat(valueAt(client, kept)).isEqualTo("kept");
+            assertThatThrownBy(() -> valueAt(client, lost)).hasMessage(EtcdError.COMPACTED.text());
+        }
+    }
+
+    /** Waits until the member has stored that all members have the entries that are committed now. */
+    private static void awaitMarksOfAllAt(EmbeddedMembers members, int member) {
+        Path file = Directories.voterMarks(members.dataDir(member).resolve("member/raft"));
+        long committed;
+        try (Client any = new Client(members.urls())) {
+            any.revision();
+            committed = any.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+                    .getRaftIndex();
+        }
+        Eventually.await(
+                Client.BOUND,
+                () -> "the marks of all members",
+                () -> new MarksFile(file, Runnable::run)
+                                .content().marks().values().stream()
+                                        .filter(mark -> mark.index() >= committed)
+                                        .count()
+                        == 3);
     }
 
     @Test
@@ -154,7 +245,7 @@ class SkippedRevisionsTest {
             Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> valueAt(ours, saved - 1))
                     .hasMessage(EtcdError.COMPACTED.text()));
             assertThat(valueAt(ours, saved)).isEqualTo("saved");
-            theirs.compact(saved + 5);
+            theirs.compact(second);
             Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> valueAt(ours, saved))
                     .hasMessage(EtcdError.COMPACTED.text()));
             ours.awaitVerified(theirs.put("a", "lost"));

@@ -38,7 +38,7 @@ class StandbyOptionsTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"--fence=maybe", "--bump-revision=5", "--force --bump-revision=0", "--timeout=soon", "-w yaml"})
+            strings = {"--fence=maybe", "--bump-revision=5", "--force --bump-revision=-1", "--timeout=soon", "-w yaml"})
     void rejectsInvalidPromotionsBeforeConnecting(String options) {
         PrintStream out = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
         String line = "promote --endpoints=127.0.0.1:" + FreePorts.next() + " " + options;

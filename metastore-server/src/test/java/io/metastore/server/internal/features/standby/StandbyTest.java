@@ -410,8 +410,9 @@ class StandbyTest {
 
         assertThat(ours.command("promote", "--force", "--bump-revision=1000").text())
                 .contains("after revision 2 are missing");
-        assertThat(watch.take().getCompactRevision()).isEqualTo(1002);
-        assertThat(ours.put("b", "1")).isEqualTo(1003);
+        long compacted = watch.take().getCompactRevision();
+        assertThat(compacted).as("the revision of the clock").isGreaterThan(10_000_000_000_000L);
+        assertThat(ours.put("b", "1")).isEqualTo(compacted + 1);
     }
 
     @ParameterizedTest

@@ -118,14 +118,14 @@ public final class StandbyCommand {
         boolean ignoreSource = command.matchedOptionValue("--ignore-source", false);
         boolean fence = command.matchedOptionValue("--fence", !ignoreSource);
         require(command, force || !ignoreSource, "--ignore-source needs --force");
-        require(command, bump > 0, "--bump-revision must be positive");
+        require(command, bump >= 0, "--bump-revision must not be negative");
         require(command, timeout > 0, "--timeout: expected a positive duration, such as 10m");
         return PromoteRequest.newBuilder()
                 .setFence(fence && !force)
                 .setFenceOnReturn(fence && force)
                 .setIgnoreSource(ignoreSource)
-                .setForceBump(force ? bump : 0)
-                .setBumpToClock(force && !command.hasMatchedOption("--bump-revision"))
+                .setForceBump(!force ? 0 : bump == 0 ? DEFAULT_BUMP : bump)
+                .setBumpToClock(force && bump != 0)
                 .setTimeoutMillis(timeout)
                 .build();
     }
@@ -149,7 +149,7 @@ public final class StandbyCommand {
                                 "--bump-revision",
                                 long.class,
                                 "<n>",
-                                "Added to the revision with --force. By default it skips all revisions that the source can have used."))
+                                "Added to the revision with --force if the clock does not exceed the source's revision. 0 ignores the clock, and adds one billion."))
                 .addOption(text("--timeout", "Time limit, including the verification (default 10m)."));
         return Subcommands.group(NAME)
                 .addSubcommand(

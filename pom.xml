@@ -669,13 +669,14 @@
                     <goal>test</goal>
                   </goals>
                   <configuration>
-                    <test>SimulatorTest,BootstrapSimulationTest,LivenessTest</test>
+                    <test>SimulatorTest,BootstrapSimulationTest,RecoverySimulationTest,LivenessTest</test>
                     <groups>long</groups>
                     <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
                     <reportNameSuffix>simulators</reportNameSuffix>
                     <systemPropertyVariables>
                       <metastore.simulator.seeds>1000</metastore.simulator.seeds>
                       <bootstrap.sequences>100000</bootstrap.sequences>
+                      <recovery.sequences>5000</recovery.sequences>
                       <liveness.seeds>30</liveness.seeds>
                     </systemPropertyVariables>
                   </configuration>

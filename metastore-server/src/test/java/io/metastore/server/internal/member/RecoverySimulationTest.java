@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Drecovery.sequences=1} repeats one.
  */
 @Timeout(600)
+@Tag("long")
 class RecoverySimulationTest {
     private static final long SEED = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
     private static final int SEQUENCES = Integer.getInteger("recovery.sequences", 150);

@@ -128,6 +128,7 @@ jobs:
       - run: .ci/applications
       - run: .ci/clients
       - run: .ci/cutover
+      - run: K8S_RESTORES=1 .ci/kubernetes
       - run: sudo apt-get update && sudo apt-get install -y nftables
       - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/manual/runbook procedures
       - uses: actions/upload-artifact@v4

@@ -30,6 +30,7 @@ final class InferredState {
     private long compacted = -1;
     private final Set<Long> compactedBeforeRestart = new HashSet<>();
     private final Set<Long> replacements = new HashSet<>();
+    private Set<Long> leasesWithoutKeys = Set.of();
     private boolean alarmed;
     private Duration restartTolerance = Duration.ZERO;
 
@@ -55,6 +56,15 @@ final class InferredState {
 
     List<Long> leases() {
         return List.copyOf(leases.keySet());
+    }
+
+    /** Whether the lease had no keys when a user other than root last listed the leases. */
+    boolean hasNoKeys(long lease) {
+        return leasesWithoutKeys.contains(lease);
+    }
+
+    void learnLeasesWithoutKeys(Set<Long> ids) {
+        leasesWithoutKeys = ids;
     }
 
     boolean alarmed() {

@@ -97,16 +97,14 @@ enum KnownDifference {
     },
     LEASES_WITHOUT_KEYS(
             "etcd shows every user the leases without keys, which any user can then revoke. MetaStore shows them only"
-                    + " to the root role, so another user's list may be a part of etcd's.") {
+                    + " to the root role, so another user's list may lack them, and no others.") {
         @Override
         Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return rpc.metadata().containsKey(AuthRun.TENANT)
                             && pair.first() instanceof LeaseLeasesResponse a
                             && pair.second() instanceof LeaseLeasesResponse b
                             && a.getLeasesList().containsAll(b.getLeasesList())
-                    ? new Pair(
-                            a.toBuilder().clearLeases().build(),
-                            b.toBuilder().clearLeases().build())
+                    ? new Pair(keepLeasesWithKeys(a, state), keepLeasesWithKeys(b, state))
                     : pair;
         }
     },
@@ -331,6 +329,14 @@ enum KnownDifference {
             }
         }
         return true;
+    }
+
+    private static LeaseLeasesResponse keepLeasesWithKeys(LeaseLeasesResponse response, InferredState state) {
+        LeaseLeasesResponse.Builder kept = response.toBuilder().clearLeases();
+        response.getLeasesList().stream()
+                .filter(lease -> !state.hasNoKeys(lease.getID()))
+                .forEach(kept::addLeases);
+        return kept.build();
     }
 
     private static LeaseLeasesResponse sortLeases(LeaseLeasesResponse response) {

@@ -8,6 +8,12 @@ import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.HashKVResponse;
 import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseLeasesRequest;
+import io.metastore.api.rpc.LeaseLeasesResponse;
+import io.metastore.api.rpc.LeaseStatus;
+import io.metastore.api.rpc.LeaseTimeToLiveRequest;
+import io.metastore.api.rpc.LeaseTimeToLiveResponse;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
@@ -18,8 +24,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -163,12 +171,33 @@ final class LockStep {
         RpcResult a = onFirst.join();
         RpcResult b = onSecond.join();
         latest = List.of(a, b);
+        if (rpc.request() instanceof LeaseLeasesRequest && rpc.metadata().containsKey(AuthRun.TENANT) && a.isOk()) {
+            state.learnLeasesWithoutKeys(leasesWithoutKeys(a.message(LeaseLeasesResponse.class), forFirst));
+        }
         compare(rpc, a, b);
         state.learn(rpc, a);
         if (!a.isOk()) {
             errors.merge(a.code() + " " + a.text(), 1, Integer::sum);
         }
         return a;
+    }
+
+    /** Asks the first side, as the user who has listed the leases. */
+    private Set<Long> leasesWithoutKeys(LeaseLeasesResponse listed, UnaryOperator<Rpc> asUser) {
+        Set<Long> ids = new HashSet<>();
+        for (LeaseStatus lease : listed.getLeasesList()) {
+            var request = LeaseTimeToLiveRequest.newBuilder()
+                    .setID(lease.getID())
+                    .setKeys(true)
+                    .build();
+            RpcResult result = asUser.apply(Rpc.of(LeaseGrpc.getLeaseTimeToLiveMethod(), request))
+                    .on(first.channel())
+                    .join();
+            if (result.isOk() && result.message(LeaseTimeToLiveResponse.class).getKeysCount() == 0) {
+                ids.add(lease.getID());
+            }
+        }
+        return ids;
     }
 
     /** Compares the responses of a call that had blocked, and fails if they differ. */

@@ -10,7 +10,14 @@ import io.metastore.api.rpc.AuthRoleGrantPermissionRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseLeasesRequest;
+import io.metastore.api.rpc.LeaseLeasesResponse;
+import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.Permission;
+import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
@@ -72,6 +79,7 @@ class AuthIT {
                     "admin",
                     AuthGrpc.getUserDeleteMethod(),
                     AuthUserDeleteRequest.newBuilder().setName("gone").build());
+            listLeasesWithAndWithoutKeys(users);
             for (String caller : new String[] {AuthRun.NOBODY, AuthRun.GARBAGE, "gone", "plain", "limited"}) {
                 EveryMethod.harmless(Keys.utf8("k")).forEach(call -> users.call(caller, call));
                 EveryMethod.refused().forEach(call -> users.call(caller, call));
@@ -97,6 +105,29 @@ class AuthIT {
             // Replace the checked-in table with this file when calls are added.
             Files.writeString(Path.of("target", "access.txt"), actual);
             assertThat(actual).isEqualTo(AccessTable.expected());
+        }
+    }
+
+    private static void listLeasesWithAndWithoutKeys(AuthRun users) {
+        long[] ids = {901, 902};
+        for (long id : ids) {
+            users.call(
+                    "limited",
+                    LeaseGrpc.getLeaseGrantMethod(),
+                    LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+        }
+        users.call(
+                "limited",
+                KVGrpc.getPutMethod(),
+                PutRequest.newBuilder().setKey(Keys.utf8("m")).setLease(ids[0]).build());
+        RpcResult ofEtcd =
+                users.call("limited", LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
+        assertThat(ofEtcd.message(LeaseLeasesResponse.class).getLeasesCount()).isEqualTo(ids.length);
+        for (long id : ids) {
+            users.call(
+                    "limited",
+                    LeaseGrpc.getLeaseRevokeMethod(),
+                    LeaseRevokeRequest.newBuilder().setID(id).build());
         }
     }
 

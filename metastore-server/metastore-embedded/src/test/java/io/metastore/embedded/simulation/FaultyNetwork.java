@@ -50,16 +50,22 @@ final class FaultyNetwork {
     }
 
     private final Random random;
+    private final int errorPercent;
     private final Store store;
     private final Runnable meanwhile;
     private final List<Supplier<Object>> delayed = new ArrayList<>();
     private volatile boolean healed;
     private volatile boolean disconnected;
     private volatile int finalErrors;
+    private volatile int drops;
 
-    /** @param meanwhile runs while a client waits for a response, and so pauses that client */
-    FaultyNetwork(Random random, Store store, Runnable meanwhile) {
+    /**
+     * @param errorPercent how many of the disturbed requests fail although a copy has a response
+     * @param meanwhile runs while a client waits for a response, and so pauses that client
+     */
+    FaultyNetwork(Random random, int errorPercent, Store store, Runnable meanwhile) {
         this.random = random;
+        this.errorPercent = errorPercent;
         this.store = store;
         this.meanwhile = meanwhile;
     }
@@ -110,7 +116,8 @@ final class FaultyNetwork {
         disconnected = true;
     }
 
-    synchronized void dropDelayedCopies() {
+    synchronized void dropCopiesInFlight() {
+        drops++;
         delayed.clear();
     }
 
@@ -128,27 +135,30 @@ final class FaultyNetwork {
         }
         boolean writes = !Idempotence.holdsFor(request);
         interleave();
-        if (!chance(writes ? 40 : 5)) {
+        if (!chance(writes ? 60 : 5)) {
             return copy.get();
         }
         List<Object> responses = new ArrayList<>();
-        for (int copies = random.nextInt(3); copies > 0; copies--) {
+        int dropsBefore = drops;
+        for (int copies = chance(errorPercent) ? 0 : 1 + random.nextInt(2);
+                copies > 0 && drops == dropsBefore;
+                copies--) {
             responses.add(copy.get());
             interleave();
         }
-        if (writes && chance(60)) {
+        if (writes && drops == dropsBefore && chance(60)) {
             synchronized (this) {
                 delayed.add(copy);
             }
         }
-        return responses.isEmpty() || chance(40) ? error() : pick(responses);
+        return responses.isEmpty() || chance(errorPercent) ? error() : pick(responses);
     }
 
     private void interleave() {
-        if (chance(15)) {
+        meanwhile.run();
+        if (chance(25)) {
             deliverDelayedCopy();
         }
-        meanwhile.run();
     }
 
     private boolean deliverDelayedCopy() {

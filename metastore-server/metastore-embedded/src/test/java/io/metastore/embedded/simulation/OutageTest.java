@@ -30,6 +30,7 @@ class OutageTest {
         Duration timeout = Duration.ofMillis(200);
         FaultyNetwork network = new FaultyNetwork(
                 new Random(),
+                0,
                 (method, request) -> {
                     Uninterruptibles.sleepUninterruptibly(timeout);
                     throw EtcdError.TIMEOUT.status().asRuntimeException();
@@ -47,7 +48,8 @@ class OutageTest {
 
     @Test
     void commitThatWasNeverSentIsRejectedWithoutAFence() {
-        FaultyNetwork network = new FaultyNetwork(new Random(), (method, request) -> store.handle(request), () -> {});
+        FaultyNetwork network =
+                new FaultyNetwork(new Random(), 0, (method, request) -> store.handle(request), () -> {});
         network.heal();
         MetaStoreClient client = network.connect(runtime, null);
         Counter counter = Counter.on(client, "n");

@@ -83,7 +83,7 @@ class QueueSimulationTest {
         String namespace = seed + "/";
         MetaStoreClient direct = store.withNamespace(namespace);
         FaultyNetwork network =
-                new FaultyNetwork(random, (method, request) -> call(channel, method, request), () -> {});
+                new FaultyNetwork(random, 20, (method, request) -> call(channel, method, request), () -> {});
         try (ClientRuntime runtime = new ClientRuntime()) {
             List<MetaStoreClient> clients = Stream.generate(
                             () -> network.connect(runtime, channel).withNamespace(namespace))

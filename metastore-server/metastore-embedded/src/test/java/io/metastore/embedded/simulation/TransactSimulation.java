@@ -13,6 +13,7 @@ import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.calls.ClientRuntime;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,10 +29,11 @@ import java.util.stream.IntStream;
 /**
  * One seeded history of transactions through a {@link FaultyNetwork}. A client pauses by running another client's transaction, or
  * an operator's action, inside one of its requests, so the history needs no concurrent threads. Every run of a function writes
- * its own name, which shows which run the store has applied.
+ * its own name, which shows which run the store has applied. Each history has a {@link Focus}.
  */
 final class TransactSimulation implements AutoCloseable {
     private static final int CLIENTS = 3;
+    private static final int TRANSACTIONS = 50;
     private static final String PREFIX = "app/";
     private static final List<String> KEYS = List.of("app/a", "app/b", "app/c", "app/d");
     private static final String GATE = KEYS.get(0);
@@ -51,9 +53,18 @@ final class TransactSimulation implements AutoCloseable {
         }
     }
 
+    /** A rare sequence of events appears only if they are frequent and nothing else disturbs it. */
+    private enum Focus {
+        MIXED,
+        CONDITIONS,
+        DELETED_MARKERS,
+        RESTORES
+    }
+
     private record Backup(Path directory, List<String> applied) {}
 
     private final Random random;
+    private final Focus focus;
     private final Path directory;
     private final SimulatedStore store = new SimulatedStore();
     private final FaultyNetwork network;
@@ -78,17 +89,19 @@ final class TransactSimulation implements AutoCloseable {
 
     TransactSimulation(long seed, Path directory) {
         this.random = new Random(seed);
+        this.focus = Focus.values()[Math.floorMod(seed, Focus.values().length)];
         this.directory = directory;
-        this.network = new FaultyNetwork(random, (method, request) -> handle(request), this::disturb);
+        this.network = new FaultyNetwork(
+                random, focus == Focus.MIXED ? 40 : 5, (method, request) -> handle(request), this::disturb);
         for (int i = 0; i < CLIENTS; i++) {
-            runtimes.add(new ClientRuntime());
-            idleClients.add(network.connect(runtimes.get(i), null));
+            runtimes.add(new ClientRuntime(pause -> {}));
+            idleClients.add(network.connect(runtimes.get(i), null).withTimeout(Duration.ofHours(1)));
         }
     }
 
     /** Returns the broken promises. */
-    List<String> run(int length) {
-        while (transactions < length) {
+    List<String> run() {
+        while (transactions < TRANSACTIONS) {
             transact();
         }
         network.heal();
@@ -100,23 +113,26 @@ final class TransactSimulation implements AutoCloseable {
     }
 
     private void disturb() {
-        int choice = random.nextInt(100);
-        if (choice < 10 && !idleClients.isEmpty()) {
+        if (random.nextInt(100) < 12 && !idleClients.isEmpty() && transactions < TRANSACTIONS) {
             transact();
-        } else if (choice == 10 || choice == 11) {
+        } else if (happens(Focus.DELETED_MARKERS, 25)) {
             store.all().stream().filter(entry -> entry.getLease() != 0).forEach(store::delete);
-        } else if (choice == 12) {
+        } else if (happens(Focus.RESTORES, 12)) {
+            saveOrRestore();
+        } else if (happens(Focus.MIXED, 1)) {
             store.all().stream()
                     .map(entry -> entry.getLease())
                     .filter(lease -> lease != 0)
                     .distinct()
                     .forEach(store::expire);
-        } else if (choice == 13) {
+        } else if (happens(Focus.MIXED, 2)) {
             compactions++;
             store.compact();
-        } else if (choice == 14 || choice == 15) {
-            saveOrRestore();
         }
+    }
+
+    private boolean happens(Focus when, int percent) {
+        return random.nextInt(100) < (focus == when ? percent : focus == Focus.MIXED ? 2 : 0);
     }
 
     private void saveOrRestore() {
@@ -126,7 +142,7 @@ final class TransactSimulation implements AutoCloseable {
             return;
         }
         restores++;
-        network.dropDelayedCopies(); // a restore outlasts the retries of a proxy
+        network.dropCopiesInFlight(); // a restore outlasts the retries of a proxy
         store.restore(backup.directory());
         applied.retainAll(backup.applied());
         states.add(readState());
@@ -222,25 +238,25 @@ final class TransactSimulation implements AutoCloseable {
 
     private Run function(Transaction tx, String name, Random shape, boolean writes) {
         Map<String, String> reads = new HashMap<>();
-        if (shape.nextInt(3) == 0) {
+        if (focus == Focus.RESTORES || (focus != Focus.CONDITIONS && shape.nextInt(3) == 0)) {
             KEYS.forEach(key -> reads.put(key, ""));
             tx.getPrefix(PREFIX).forEach(entry -> reads.put(entry.key(), entry.value()));
         } else {
             KEYS.stream()
-                    .filter(key -> shape.nextInt(3) == 0)
+                    .filter(key -> shape.nextInt(focus == Focus.CONDITIONS ? 10 : 3) == 0)
                     .forEach(key ->
                             reads.put(key, tx.get(key).map(KeyValue::value).orElse("")));
         }
-        boolean needsOpenGate = shape.nextInt(4) == 0;
+        boolean needsOpenGate = shape.nextInt(focus == Focus.CONDITIONS ? 2 : 5) == 0;
         if (needsOpenGate) {
             tx.require(Condition.absent(GATE));
         }
         // Some transactions have as many writes as the store allows, and some that only read have more reads.
-        boolean isLarge = shape.nextInt(4) == 0;
+        boolean isLarge = shape.nextInt(focus == Focus.RESTORES ? 2 : 4) == 0;
         if (writes) {
             tx.put(LAST, name);
             for (int i = 0; i < (isLarge ? SimulatedStore.MAX_OPS - 2 : 1); i++) {
-                String key = i == 0 ? KEYS.get(shape.nextInt(KEYS.size())) : "other/" + i;
+                String key = i == 0 ? KEYS.get(focus == Focus.CONDITIONS ? 0 : shape.nextInt(2)) : "other/" + i;
                 tx.apply(shape.nextBoolean() ? Op.put(key, name) : Op.delete(key));
             }
         } else if (isLarge) {

@@ -19,10 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Searches for a history that breaks a promise of {@code transact}. Options: {@code -Dseed} and {@code -Dtransact.seeds}. */
 class TransactSimulationTest {
-    private static final int TRANSACTIONS = 40;
 
-    /** The histories spend their time in the client's pauses. */
-    private static final int THREADS = 64;
+    /** The histories spend much of their time before the retries of calls. */
+    private static final int THREADS = 32;
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -31,11 +30,11 @@ class TransactSimulationTest {
         Map<String, Integer> outcomes = new ConcurrentHashMap<>();
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);
         List<Future<List<String>>> histories = LongStream.range(
-                        first, first + Integer.getInteger("transact.seeds", THREADS))
+                        first, first + Integer.getInteger("transact.seeds", 64))
                 .mapToObj(seed -> threads.submit(() -> {
                     try (var simulation =
                             new TransactSimulation(seed, Files.createDirectory(directory.resolve("" + seed)))) {
-                        List<String> violations = simulation.run(TRANSACTIONS);
+                        List<String> violations = simulation.run();
                         simulation.outcomes().forEach((outcome, count) -> outcomes.merge(outcome, count, Integer::sum));
                         return violations.stream()
                                 .map(violation -> "seed " + seed + ": " + violation)
@@ -51,6 +50,6 @@ class TransactSimulationTest {
 
         System.out.println("first seed " + first + ", outcomes " + outcomes);
         assertThat(violations).isEmpty();
-        assertThat(outcomes.get("returned")).isGreaterThan(2 * (outcomes.get("rejected") + outcomes.get("unknown")));
+        assertThat(outcomes.get("returned")).isGreaterThan(outcomes.get("rejected") + outcomes.get("unknown"));
     }
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor.AbortPolicy;
 import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
@@ -49,8 +50,23 @@ public final class ClientRuntime implements AutoCloseable {
     private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
     private final QueuedEvents queuedEvents = new QueuedEvents();
     private final ScanOrigins scanOrigins = new ScanOrigins();
+    private final Consumer<Duration> sleeper;
     private volatile @Nullable ClientMetrics metrics;
     private volatile boolean closed;
+
+    public ClientRuntime() {
+        this(Futures::sleep);
+    }
+
+    /** Lets a simulation skip the pauses between attempts. */
+    public ClientRuntime(Consumer<Duration> sleeper) {
+        this.sleeper = sleeper;
+    }
+
+    /** Pauses the caller between two attempts. */
+    public void sleep(Duration pause) {
+        sleeper.accept(pause);
+    }
 
     public @Nullable ClientMetrics metrics() {
         return metrics;

@@ -192,7 +192,7 @@ final class CommitMarker {
                             "cannot find out whether the transaction was applied: " + failure.getMessage(),
                             cause);
                 }
-                Futures.sleep(RETRY_PAUSE);
+                rpc.runtime().sleep(RETRY_PAUSE);
             }
         }
         throw new OutcomeUnknownException(Reason.INTERRUPTED, "interrupted while waiting for the commit", cause);

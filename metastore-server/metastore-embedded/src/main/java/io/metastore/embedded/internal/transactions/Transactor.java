@@ -214,9 +214,9 @@ final class Transactor {
                 Math.min(ThreadLocalRandom.current().nextLong(backoffNanos + 1), Math.max(0, nanosLeft()))));
     }
 
-    private static void sleep(Duration pause) {
+    private void sleep(Duration pause) {
         try {
-            Futures.sleep(pause);
+            caller.rpc().runtime().sleep(pause);
         } catch (OutcomeUnknownException interrupted) {
             throw Errors.withoutEffect(interrupted);
         }

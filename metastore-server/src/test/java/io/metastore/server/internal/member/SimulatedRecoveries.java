@@ -85,7 +85,7 @@ final class SimulatedRecoveries {
     }
 
     private void step() throws IOException {
-        switch (random.nextInt(16)) {
+        switch (random.nextInt(17)) {
             case 0, 1 -> grant();
             case 2, 3, 4 -> renewAll();
             case 5, 6 -> snapshots.add(save(random.nextBoolean()));
@@ -99,6 +99,7 @@ final class SimulatedRecoveries {
                 }
             }
             case 14 -> keepRevisions();
+            case 15 -> loseALateRenewal();
             default -> returnToEtcd();
         }
     }
@@ -171,6 +172,21 @@ final class SimulatedRecoveries {
     }
 
     // Recoveries
+
+    /** The copies have a checkpoint, which a renewal clears just before they are used. */
+    private void loseALateRenewal() {
+        grant();
+        pass(30 + random.nextInt(25));
+        copyVolumes();
+        renewAll();
+        Map<Long, Volume> copies = volumeBackups.get(volumeBackups.size() - 1);
+        if (random.nextBoolean()) {
+            force(copies);
+        } else {
+            putBack(copies);
+        }
+        pass(random.nextInt(60));
+    }
 
     private void force(Map<Long, Volume> copies) {
         boolean moved = random.nextBoolean();

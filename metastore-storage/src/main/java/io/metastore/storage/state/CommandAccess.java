@@ -15,9 +15,9 @@ import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +38,7 @@ public final class CommandAccess {
     private final Caller caller;
     private final LongFunction<? extends Iterable<Key>> keysOfLease;
     private final LeaseEnds firstAndLastKeyOfLease;
-    private final BooleanSupplier grantsMarkers;
+    private final Supplier<Boolean> grantsMarkers;
 
     /**
      * @param keysOfLease the keys attached to a lease; queried only if the caller lacks access to
@@ -67,7 +67,7 @@ public final class CommandAccess {
             Caller caller,
             LongFunction<? extends Iterable<Key>> keysOfLease,
             LeaseEnds firstAndLastKeyOfLease,
-            BooleanSupplier grantsMarkers) {
+            Supplier<Boolean> grantsMarkers) {
         this.grantsMarkers = grantsMarkers;
         this.auth = auth;
         this.caller = caller;
@@ -129,7 +129,7 @@ public final class CommandAccess {
                         && end.isEmpty()
                         && Reserved.isMarker(key)
                         && auth.mayWriteAny(caller.user())
-                        && grantsMarkers.getAsBoolean()
+                        && grantsMarkers.get()
                 ? null
                 : refusal;
     }
@@ -139,7 +139,10 @@ public final class CommandAccess {
     }
 
     private @Nullable EtcdError refusal(PutRequest put) {
-        EtcdError refusal = refusalToWrite(put.getKey(), ByteString.EMPTY);
+        // A marker must expire.
+        EtcdError refusal = put.getLease() == Lease.NONE && !put.getIgnoreLease()
+                ? auth.refusalToWrite(caller, KeyRange.ofKey(Key.of(put.getKey())))
+                : refusalToWrite(put.getKey(), ByteString.EMPTY);
         if (refusal == null && put.getLease() != Lease.NONE) {
             // Attaching a key to a lease requires write permission on the lease's other keys, which
             // expire with it.

@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import com.google.common.base.Suppliers;
 import io.metastore.api.EtcdError;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.rpc.AlarmType;
@@ -464,7 +465,12 @@ public final class StateMachine implements AutoCloseable {
     }
 
     private CommandAccess access(Caller caller) {
-        return new CommandAccess(auth.stateNow(), caller, leases::scanKeysNow, leases::endsNow, this::hasReservedKeys);
+        return new CommandAccess(
+                auth.stateNow(),
+                caller,
+                leases::scanKeysNow,
+                leases::endsNow,
+                Suppliers.memoize(this::hasReservedKeys));
     }
 
     /** Below this level a member may lack the exceptions for them, and all must apply a command alike. */

@@ -131,8 +131,12 @@ public final class Claim implements AutoCloseable {
      */
     @Override
     public void close() {
+        fail(JobState.afterAttempt(attempt()));
+    }
+
+    void fail(JobState next) {
         if (open.compareAndSet(true, false)) {
-            claims.onFailed(this);
+            claims.onFailed(this, next);
         }
     }
 }

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -34,7 +35,7 @@ final class Claims {
     private static final Logger LOG = LoggerFactory.getLogger(Claims.class);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
-    /** How long a stop waits for returns in flight, which record the delay of their jobs. */
+    /** How long a stop waits for claims and returns in flight, so that the states of their jobs are right. */
     private static final Duration RETURN_GRACE = Duration.ofSeconds(1);
 
     /** Each job takes three conditions and three operations, of 128 by default. */
@@ -83,10 +84,17 @@ final class Claims {
         }
         Lease current = liveLease(waiter);
         List<List<Job>> groups = Lists.partition(jobs, groupSize);
+        CompletableFuture<Optional<Choice>> request = calls.commitFirst(
+                groups.stream().map(group -> claimAll(group, current)).toList());
         Optional<Choice> choice;
         try {
-            choice = waiter.await(calls.commitFirst(
-                    groups.stream().map(group -> claimAll(group, current)).toList()));
+            choice = waiter.await(request.copy());
+        } catch (CancellationException byClose) {
+            // Otherwise these claims would count as attempts.
+            if (Futures.awaitQuietly(request, RETURN_GRACE) && !request.isCompletedExceptionally()) {
+                open(request.join(), groups, current).forEach(this::onUnwanted);
+            }
+            throw byClose;
         } catch (RejectedException rejected) {
             if (rejected.reason() == Reason.INVALID_REQUEST && jobs.size() > 1) {
                 maxJobs = jobs.size() / 2; // the values are large, or the cluster allows fewer operations
@@ -99,6 +107,10 @@ final class Claims {
         }
         int taken = choice.map(Choice::index).orElse(groups.size());
         alternatives = Math.min(MAX_ALTERNATIVES, Math.max(2 * taken + 1, alternatives * 3 / 4));
+        return open(choice, groups, current);
+    }
+
+    private List<Claim> open(Optional<Choice> choice, List<List<Job>> groups, Lease current) {
         return choice.map(won -> groups.get(won.index()).stream()
                         .map(job -> open(job, current, won.result()))
                         .toList())
@@ -169,15 +181,10 @@ final class Claims {
         releaseIfUnused();
     }
 
-    /** Returns a job whose attempt has failed, to the end of the queue and with a delay. */
-    void onFailed(Claim claim) {
+    /** Returns a job whose attempt has failed, to the end of the queue. */
+    void onFailed(Claim claim, JobState next) {
         failures.increment();
-        giveBack(
-                claim.job,
-                claim.lease,
-                Op.put(
-                        keys.state(claim.id()),
-                        JobState.afterAttempt(claim.attempt()).format()));
+        giveBack(claim.job, claim.lease, Op.put(keys.state(claim.id()), next.format()));
         running.remove(claim);
         releaseIfUnused();
     }

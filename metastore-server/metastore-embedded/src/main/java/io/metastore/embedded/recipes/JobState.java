@@ -16,6 +16,7 @@ record JobState(int attempts, long notBeforeMillis) {
 
     private static final Pattern FORMAT = Pattern.compile("(\\d{1,9}) (\\d{1,18})");
     private static final long FIRST_DELAY_MILLIS = 100;
+    private static final long NO_SPACE_DELAY_MILLIS = 10_000;
     private static final int DELAY_GROWTH = 3;
     private static final long MAX_DELAY_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
@@ -35,6 +36,18 @@ record JobState(int attempts, long notBeforeMillis) {
     /** The state if this attempt fails now. */
     static JobState afterAttempt(int attempt) {
         return new JobState(attempt, System.currentTimeMillis() + retryDelayMillis(attempt));
+    }
+
+    /** The state if a full store has failed this attempt, which then does not count. */
+    static JobState afterNoSpace(int attempt) {
+        return new JobState(attempt - 1, System.currentTimeMillis() + NO_SPACE_DELAY_MILLIS);
+    }
+
+    /** Keeps a clock that was far ahead from delaying a retry for longer than any other. */
+    JobState withRetryLimited() {
+        return attempts == 0
+                ? this
+                : new JobState(attempts, Math.min(notBeforeMillis, System.currentTimeMillis() + MAX_DELAY_MILLIS));
     }
 
     /** Random, so that the jobs of a crashed process do not stay together with the one that crashes it. */

@@ -10,7 +10,10 @@ import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs a task once per period on one of the instances that have started it. If that instance crashes or the task throws, the task runs
@@ -19,6 +22,8 @@ import java.util.Optional;
  * <p>The key {@code name} holds the start of the last completed period in milliseconds, and the running instance holds the lock {@code name}.
  */
 public final class PeriodicTask extends Recipe {
+    private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
+
     /** Bounds how late a task is after the clock has changed or an operator has deleted the key. */
     private static final long MAX_SLEEP_MILLIS = 10_000;
 
@@ -30,6 +35,7 @@ public final class PeriodicTask extends Recipe {
 
     // Confined to the recipe's thread.
     private long completedHere = Long.MIN_VALUE;
+    private long reportedAhead;
     private int failures;
 
     private PeriodicTask(MetaStoreClient client, String name, long periodMillis, Runnable task) {
@@ -55,10 +61,11 @@ public final class PeriodicTask extends Recipe {
     @Override
     @SuppressWarnings("try") // the lock is held for its effect
     void runOnce() {
-        boolean due = isDue(currentPeriod());
+        long tested = currentPeriod();
+        boolean due = isDue(tested);
         markReady();
         if (!due) {
-            pause(Math.min(MAX_SLEEP_MILLIS, periodMillis - Math.floorMod(System.currentTimeMillis(), periodMillis)));
+            pause(Math.min(MAX_SLEEP_MILLIS, tested + periodMillis - System.currentTimeMillis()));
             return;
         }
         try (Lock lock = await(async.lock(name))) {
@@ -77,6 +84,7 @@ public final class PeriodicTask extends Recipe {
                     JobState.retryDelayMillis(++failures))); // with the lock, so that no instance retries earlier
             return;
         }
+        var unused = Thread.interrupted(); // the task may have left the flag set
         completedHere = period;
         failures = 0;
         client.transact(tx -> {
@@ -99,6 +107,13 @@ public final class PeriodicTask extends Recipe {
         if (completed == null) {
             throw new RejectedException(
                     Reason.INVALID_REQUEST, "the value of " + name + " is not a time in milliseconds");
+        }
+        if (completed - period > Math.max(periodMillis, MAX_SLEEP_MILLIS) && completed != reportedAhead) {
+            reportedAhead = completed;
+            LOG.error(
+                    "a periodic task waits for a time that another clock has reached: correct the clocks, and delete the key key={} time={}",
+                    name,
+                    Instant.ofEpochMilli(completed));
         }
         return completed < period;
     }

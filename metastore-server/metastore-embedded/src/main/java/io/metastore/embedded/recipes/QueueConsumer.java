@@ -5,12 +5,14 @@ import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Lock;
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.embedded.internal.QueueCalls;
+import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,6 +53,7 @@ final class QueueConsumer extends Recipe {
     private volatile @Nullable CompletableFuture<Lock> turn;
     private volatile boolean claiming;
     private volatile boolean stopped;
+    private volatile RejectedException lastFailure = closedError();
 
     QueueConsumer(MetaStoreClient client, QueueKeys keys, Duration ttl, LongAdder failures) {
         super(client, keys.prefix());
@@ -66,7 +69,7 @@ final class QueueConsumer extends Recipe {
         workers.add(worker);
         wake();
         if (stopped) {
-            failWorkers(closedError());
+            failWorkers(isClosing() ? closedError() : lastFailure);
         }
         try {
             if (wait == null) {
@@ -147,11 +150,14 @@ final class QueueConsumer extends Recipe {
                     }
                 }
             }
-        } catch (RejectedException rejected) {
-            if (!TRANSIENT.contains(rejected.reason())) {
+        } catch (RuntimeException | Error failure) {
+            lastFailure = failure instanceof MetaStoreException known
+                    ? Errors.withoutEffect(known)
+                    : new RejectedException(Reason.OTHER, "the queue's consumer has failed: " + failure);
+            if (failure instanceof RejectedException rejected && !TRANSIENT.contains(rejected.reason())) {
                 failWorkers(rejected);
             }
-            throw rejected;
+            throw failure;
         }
     }
 
@@ -254,7 +260,7 @@ final class QueueConsumer extends Recipe {
     @Override
     void release() {
         stopped = true;
-        failWorkers(closedError());
+        failWorkers(isClosing() ? closedError() : lastFailure);
         CompletableFuture<Lock> place = turn;
         if (place != null && !place.cancel(false)) {
             var unused = place.thenAccept(Lock::close);

@@ -130,7 +130,9 @@ final class QueueView {
         } else if (key.startsWith(keys.state(""))) {
             update(key.substring(keys.state("").length()), slot -> {
                 slot.stateRevision = written;
-                slot.storedState = entry == null ? JobState.NEW : JobState.parse(entry.value());
+                slot.storedState = entry == null
+                        ? JobState.NEW
+                        : JobState.parse(entry.value()).withRetryLimited();
             });
         } else if (key.startsWith(keys.line() + "/")) {
             var unused = entry == null ? idleConsumers.remove(key) : idleConsumers.add(key);
@@ -191,7 +193,7 @@ final class QueueView {
     /** Records a claim that a worker receives, which the watch may report earlier or later. */
     synchronized void onReceived(String id, long claimRevision, long claimLease) {
         update(id, slot -> {
-            slot.receivedRevision = claimRevision;
+            slot.receivedRevision = Math.max(slot.receivedRevision, claimRevision);
             if (claimRevision > revision) {
                 slot.claimRevision = claimRevision;
                 slot.claimLease = claimLease;

@@ -3,6 +3,7 @@ package io.metastore.embedded.recipes;
 import com.google.common.base.Ascii;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.RejectedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,6 +28,12 @@ public final class Workers implements AutoCloseable {
         void handle(Claim job) throws Exception;
     }
 
+    private static final class WorkerThread extends Thread {
+        WorkerThread(Runnable work, String name) {
+            super(work, name);
+        }
+    }
+
     private final WorkQueue queue;
     private final int maxAttempts;
     private final Handler handler;
@@ -41,7 +48,7 @@ public final class Workers implements AutoCloseable {
         this.maxAttempts = maxAttempts;
         this.handler = handler;
         for (int i = 1; i <= count; i++) {
-            Thread thread = new Thread(this::work, "metastore-worker-" + i);
+            Thread thread = new WorkerThread(this::work, "metastore-worker-" + i);
             thread.setDaemon(false);
             threads.add(thread);
         }
@@ -93,7 +100,11 @@ public final class Workers implements AutoCloseable {
 
     private void run(Claim job) {
         if (job.attempt() > maxAttempts) {
-            bury(job, "attempt " + (job.attempt() - 1) + " left no result, as when its process crashes", null);
+            bury(
+                    job,
+                    "attempt " + (job.attempt() - 1)
+                            + " recorded no error: its process crashed or lost the claim, or the store was full",
+                    null);
             return;
         }
         Throwable failure = null;
@@ -111,6 +122,9 @@ public final class Workers implements AutoCloseable {
         String error = failure == null
                 ? "the claim was lost, the job was replaced, or a required condition was false"
                 : failure.toString();
+        if (failure instanceof RejectedException rejected && rejected.reason() == Reason.NO_SPACE) {
+            job.fail(JobState.afterNoSpace(job.attempt()));
+        }
         if (job.attempt() == maxAttempts && job.isOpen()) {
             bury(job, error, failure);
         } else {
@@ -164,7 +178,7 @@ public final class Workers implements AutoCloseable {
     @Override
     public void close() {
         stop();
-        if (threads.contains(Thread.currentThread())) {
+        if (Thread.currentThread() instanceof WorkerThread) {
             return;
         }
         try {

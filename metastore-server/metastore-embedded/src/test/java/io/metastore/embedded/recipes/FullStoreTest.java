@@ -47,6 +47,25 @@ class FullStoreTest {
         }
     }
 
+    @Test
+    void compactionWithoutDefragmentationAdmitsJobsAgain(@TempDir Path directory) throws Exception {
+        try (MetaStore store = MetaStore.onDisk(directory)
+                        .retainAllHistory()
+                        .flags("--quota-backend-bytes=1000000")
+                        .start();
+                WorkQueue queue = WorkQueue.on(store.client(), "q/")) {
+            MetaStoreClient client = store.client();
+            assertThatThrownBy(() -> IntStream.range(0, 200).forEach(i -> queue.add(VALUE)))
+                    .isInstanceOf(QueueFullException.class);
+
+            client.deletePrefix("q/");
+            client.compact(client.put("k", ""));
+            await(() -> client.admin().status().sizeInUseBytes() < 100_000);
+
+            assertThat(queue.add(VALUE)).isNotEmpty();
+        }
+    }
+
     /** Like the server by default, this member never compacts, so the alarm stays. */
     @Test
     void storeThatOtherKeysHaveFilledDrainsAndDeletes(@TempDir Path directory) throws Exception {

@@ -12,6 +12,7 @@ import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.Query;
+import io.metastore.embedded.client.QueueFullException;
 import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.WatchEvent;
@@ -127,6 +128,28 @@ class QueueAndCacheTest {
             queue.add("later");
             assertThat(queue.take()).extracting(Claim::value, Claim::attempt).containsExactly("later", 1);
         }
+    }
+
+    @Test
+    void neitherClosingNorAFullStoreUsesUpAnAttempt() throws Exception {
+        Semaphore started = new Semaphore(0);
+        for (int deployment = 0; deployment < 10; deployment++) {
+            for (int i = 0; i < 10; i++) {
+                client.put("q/jobs/" + deployment + "-" + i, "");
+            }
+            try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
+                started.drainPermits();
+                queue.consume(2, 1, job -> {
+                    started.release();
+                    throw new QueueFullException("expected by the test");
+                });
+                started.acquire(2);
+            }
+        }
+
+        assertThat(client.count(Query.prefix("q/dead/"))).isZero();
+        assertThat(client.scan("q/state/")).isNotEmpty().allMatch(state -> state.value()
+                .startsWith("0 "));
     }
 
     @Test

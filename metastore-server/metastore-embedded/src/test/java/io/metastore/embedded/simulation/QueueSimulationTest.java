@@ -42,6 +42,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.Timeout;
  * needs watches, so the store is a member. The seed chooses the faults, and the threads their order. Options: {@code -Dseed} and
  * {@code -Dqueue.seeds}.
  */
+@Tag("long")
 class QueueSimulationTest {
     private static final int CLIENTS = 3;
     private static final int JOBS = 60;

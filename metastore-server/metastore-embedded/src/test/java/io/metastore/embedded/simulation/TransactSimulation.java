@@ -7,6 +7,7 @@ import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
+import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.RejectedException;
@@ -219,7 +220,11 @@ final class TransactSimulation implements AutoCloseable {
                         "rejected for a true condition",
                         name);
             } else {
-                check(excuses() > excuses, "rejected without a cause, with " + failure, name);
+                // A client remembers NO_SPACE for a while.
+                check(
+                        excuses() > excuses || failure.reason() == Reason.NO_SPACE,
+                        "rejected without a cause, with " + failure,
+                        name);
             }
         } catch (OutcomeUnknownException failure) {
             outcomes.merge("unknown", 1, Integer::sum);

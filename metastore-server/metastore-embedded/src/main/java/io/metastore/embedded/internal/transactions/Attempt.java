@@ -234,6 +234,10 @@ final class Attempt implements Transaction {
         return required;
     }
 
+    boolean hasPut() {
+        return writes.values().stream().anyMatch(Optional::isPresent);
+    }
+
     /** The stored keys, sorted. */
     List<ByteString> writtenKeys() {
         return writes.keySet().stream()

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * A key that shows whether a commit was applied. The network may deliver any number of copies of a request, at any time and whatever
  * the client has received. One thread uses a marker at a time.
  *
- * <p>A commit requires the key's last revision, and writes its own sequence number. Every other write of the key is a fence, which
+ * <p>A commit requires the key's last revision, and writes a value of its own. Every other write of the key is a fence, which
  * changes only the revision. So at most one copy is applied, none is applied after a fence, and the value then tells the outcome. A
  * commit whose conditions are false is its own fence. After any error, the client sends one.
  */
@@ -40,26 +40,25 @@ final class CommitMarker {
     /** An interrupt usually means a shutdown, which should still learn the outcome from a healthy cluster. */
     private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(1);
 
-    /** A user may use every marker whose key it knows. */
-    private static final SecureRandom KEYS = new SecureRandom();
+    /** A user may use every marker whose key it knows. One who can list markers must not guess a commit's value either. */
+    private static final SecureRandom SECRETS = new SecureRandom();
 
-    private final Keys key = new Keys(Reserved.newMarker(KEYS), ByteString.EMPTY);
-    private final long leaseId;
+    private final Keys key = new Keys(Reserved.newMarker(SECRETS), ByteString.EMPTY);
 
     /** A late copy of the creation can create the key again, without its value. */
     private final long createRevision;
 
     private long revision;
-    private long sequence;
+
     private ByteString value = ByteString.EMPTY;
     private boolean usable = true;
 
     /** Creates the key first. Otherwise its absence could also mean that someone has deleted it after the commit. */
     CommitMarker(Rpc rpc, long leaseId) {
-        this.leaseId = leaseId;
+
         TxnRequest request = TxnRequest.newBuilder()
                 .addCompare(unchanged())
-                .addSuccess(put())
+                .addSuccess(put(PutRequest.newBuilder().setLease(leaseId)))
                 .addSuccess(get())
                 .addFailure(get())
                 .build();
@@ -94,10 +93,10 @@ final class CommitMarker {
     }
 
     private boolean commit(Rpc rpc, Commit commit, TxnRequest.Builder txn, Duration settleTimeout) {
-        value = ByteString.copyFromUtf8(Long.toString(++sequence))
+        value = ByteString.copyFromUtf8(Long.toHexString(SECRETS.nextLong()))
                 .concat(commit.addsJob() ? Reserved.ADDS_JOB : ByteString.EMPTY);
         TxnRequest request = txn.addCompare(unchanged())
-                .addSuccess(put())
+                .addSuccess(put(PutRequest.newBuilder().setValue(value).setIgnoreLease(true)))
                 .addFailure(fence())
                 .addFailure(get())
                 .build();
@@ -248,21 +247,13 @@ final class CommitMarker {
                 .setModRevision(revision);
     }
 
-    private RequestOp.Builder put() {
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder()
-                        .setKey(key.start())
-                        .setValue(value)
-                        .setLease(leaseId));
+    private RequestOp.Builder put(PutRequest.Builder content) {
+        return RequestOp.newBuilder().setRequestPut(content.setKey(key.start()));
     }
 
     /** Fails if the key is gone. */
     private RequestOp.Builder fence() {
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder()
-                        .setKey(key.start())
-                        .setIgnoreValue(true)
-                        .setIgnoreLease(true));
+        return put(PutRequest.newBuilder().setIgnoreValue(true).setIgnoreLease(true));
     }
 
     private RequestOp.Builder get() {

@@ -19,8 +19,10 @@ public final class Transactions {
     final LoadingCache<ByteString, Turn> turns =
             CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(Turn::new));
 
-    /** Until this {@link System#nanoTime}, transactions that add a job are refused without a request. */
+    // Until these values of System.nanoTime, transactions that add a job, or have any put, are refused without a
+    // request.
     volatile long queueFullUntilNanos = System.nanoTime();
+    volatile long storeFullUntilNanos = System.nanoTime();
 
     /** The right to commit one key. */
     static final class Turn {

@@ -34,12 +34,12 @@ final class Transactor {
     private static final Duration OUTAGE_PAUSE = Duration.ofMillis(100);
 
     /** The longest pause after a conflict, and the shortest timeout of a run, as a fraction of the client's timeout. */
-    private static final int TIMEOUT_SLICES = 16;
+    private static final int TIMEOUT_SLICES = 8;
 
     private static final int BACKOFF_GROWTH = 4;
 
-    /** Each refusal of a remote client costs the store a fence, so producers that retry at once would use the consumers' space. */
-    private static final Duration QUEUE_FULL_MEMORY = Duration.ofSeconds(1);
+    /** Each refusal of a remote client costs the store a fence, so callers that retry at once would use up the consumers' space. */
+    private static final Duration NO_SPACE_MEMORY = Duration.ofSeconds(1);
 
     private final Transactions shared;
     private final KvCalls caller;
@@ -135,8 +135,9 @@ final class Transactor {
         if (turns.isEmpty() && attempt.revision() != 0 && isAnyTurnTaken(attempt)) {
             return false; // the holder is about to change the key, and must not be overtaken
         }
-        if (attempt.addsJob && shared.queueFullUntilNanos - System.nanoTime() > 0) {
-            throw queueFull();
+        long refusedUntil = attempt.addsJob ? shared.queueFullUntilNanos : shared.storeFullUntilNanos;
+        if (attempt.hasPut() && refusedUntil - System.nanoTime() > 0) {
+            throw attempt.addsJob ? queueFull() : new RejectedException(Reason.NO_SPACE, EtcdError.NO_SPACE.text());
         }
         if (send(kv, attempt)) {
             return true;
@@ -159,13 +160,16 @@ final class Transactor {
         try {
             return shared.markers.commit(kv.rpc(), commit, settleTimeout);
         } catch (RejectedException rejected) {
-            if (!attempt.addsJob || rejected.reason() != Reason.NO_SPACE) {
+            if (rejected.reason() != Reason.NO_SPACE) {
                 throw rejected;
             }
-            if (kv.rpc().invoker().router().isRemote()) {
-                shared.queueFullUntilNanos = System.nanoTime() + QUEUE_FULL_MEMORY.toNanos();
+            long until = System.nanoTime() + (kv.rpc().invoker().router().isRemote() ? NO_SPACE_MEMORY.toNanos() : 0);
+            if (attempt.addsJob) {
+                shared.queueFullUntilNanos = until;
+                throw queueFull();
             }
-            throw queueFull();
+            shared.storeFullUntilNanos = until;
+            throw rejected;
         }
     }
 
@@ -191,7 +195,7 @@ final class Transactor {
 
     private static QueueFullException queueFull() {
         return new QueueFullException(
-                "cannot add a job, because the store is nearly full: complete jobs, compact its history or raise its quota");
+                "cannot add a job, because the store is nearly full: complete jobs and compact its history, or raise its quota");
     }
 
     private String conflicts() {

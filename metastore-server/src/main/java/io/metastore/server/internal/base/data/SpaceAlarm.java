@@ -117,9 +117,9 @@ public final class SpaceAlarm {
         boolean refused = crowdsOutConsumers(command);
         if (refusesJobs.compareAndSet(!refused, refused) && refused) {
             LOG.warn(
-                    "refusing new jobs of work queues to avoid NOSPACE: {} dbSize={} quota={}",
+                    "refusing new jobs of work queues to avoid NOSPACE: {} dbSizeInUse={} quota={}",
                     ADVICE,
-                    state.dbSize(),
+                    state.dbSizeInUse(),
                     quota.reportedBytes());
         }
         return refused;
@@ -130,7 +130,7 @@ public final class SpaceAlarm {
             return false;
         }
         long bytes = command.spaceCost() + consumerBytes();
-        return heap.level(bytes) >= 1 || (quota.bytes() >= 0 && state.dbSize() + bytes >= quota.bytes());
+        return heap.level(bytes) >= 1 || (quota.bytes() >= 0 && state.dbSizeInUse() + bytes >= quota.bytes());
     }
 
     private long consumerBytes() {

@@ -14,7 +14,7 @@ public final class FeatureLevel {
     /** A restore or a force skips revisions without compacting the history before them. */
     public static final int REVISION_GAPS = 5;
 
-    /** The client's reserved keys, and the cluster key. */
+    /** The client's reserved keys. */
     public static final int RESERVED_KEYS = 6;
 
     /**

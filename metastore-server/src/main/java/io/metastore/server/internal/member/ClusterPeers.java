@@ -8,6 +8,7 @@ import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.KeyExchange;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerNetwork;
@@ -114,6 +115,7 @@ public final class ClusterPeers {
                 seat.identity(),
                 seat.announced(),
                 dialer,
+                new ClusterKeyFile(config.dataDir()).open(forced),
                 blocking,
                 threadPrefix,
                 exits.machine()::reportedRemoved,
@@ -155,6 +157,7 @@ public final class ClusterPeers {
             Identity identity,
             List<URI> advertised,
             PeerDialer dialer,
+            KeyExchange keys,
             Executor blocking,
             String threadPrefix,
             Consumer<URI> onRemoved,
@@ -172,6 +175,7 @@ public final class ClusterPeers {
                         listeners,
                         tls,
                         dialer,
+                        keys,
                         maxMessageBytes(config),
                         threadPrefix,
                         config.electionTimeout(),

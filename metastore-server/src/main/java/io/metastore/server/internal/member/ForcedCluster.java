@@ -49,6 +49,7 @@ public final class ForcedCluster {
             seat.identity().write(data, Identity.levelOf(data));
         }
         PeerUrlFile.in(data.directory(), seat.identity()).update(List.of(), Set.of(), seat.former());
+        new ClusterKeyFile(data.directory()).delete();
         StopMark.clear(data);
         if (seat.place() instanceof Seat.Forced forced && !hasNewId) {
             LOG.warn(

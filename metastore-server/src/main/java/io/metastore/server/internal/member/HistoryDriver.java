@@ -71,13 +71,13 @@ public final class HistoryDriver {
     }
 
     /** Whether this history began with a force. */
-    boolean isForced() {
+    public boolean isForced() {
         HistoryClaim now = claim();
         return now != null && now.history().getForcedFrom() != 0;
     }
 
     /** Whether this history began with a restore. */
-    boolean isRestored() {
+    public boolean isRestored() {
         HistoryClaim now = claim();
         return now != null && now.history().getRestoredRevision() != 0;
     }

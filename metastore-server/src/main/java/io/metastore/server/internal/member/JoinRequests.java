@@ -5,11 +5,15 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.internal.concurrent.Completions;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.internal.net.peer.PeerDialer;
+import io.metastore.server.internal.net.peer.PeerDiscovery;
+import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.Requester;
 import io.metastore.server.internal.replication.cluster.Membership;
 import io.metastore.storage.cluster.Member;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,13 +35,17 @@ public final class JoinRequests {
     private final boolean clientsNeedCertificates;
     private final InitialCluster initial;
     private final int maxLearners;
+    private final PeerDialer dialer;
+    private final Duration pollTimeout;
 
     /** Requests are not queued, because a late one could replace the member that an earlier one has added. */
     private final AtomicBoolean busy = new AtomicBoolean();
 
     private volatile @Nullable Running running;
 
-    public JoinRequests(ServerConfig config) {
+    public JoinRequests(ServerConfig config, PeerDialer dialer) {
+        this.dialer = dialer;
+        this.pollTimeout = PollLoop.timeout(config);
         this.automatic = config.initialCluster().automatic();
         this.clientsNeedCertificates = config.front().tls().requiresClientCertificate();
         this.initial = config.initialCluster();
@@ -84,8 +92,10 @@ public final class JoinRequests {
         Replica replica = now.replica;
         JoinRule rule = new JoinRule(
                 automatic,
-                verified || !replica.state().auth().state().enabled(),
-                verified || !clientsNeedCertificates || JoinRule.isListedIn(initial, joiner),
+                verified,
+                !clientsNeedCertificates && !replica.state().auth().state().enabled(),
+                member -> JoinRule.isListedIn(initial, member),
+                this::waitsAtItsUrl,
                 maxLearners,
                 id -> id == replica.memberId() || replica.peers().isConnected(id),
                 now.membership::isReady);
@@ -113,6 +123,23 @@ public final class JoinRequests {
                             added.peerUrls());
                     return added.id();
                 });
+    }
+
+    private boolean waitsAtItsUrl(Member joiner) {
+        try {
+            return PeerDiscovery.askAll(
+                            dialer,
+                            PeerUrls.of(joiner),
+                            MembersRequest.getDefaultInstance(),
+                            pollTimeout,
+                            failure -> {})
+                    .values()
+                    .stream()
+                    .anyMatch(response -> JoinRule.isWaiting(joiner, PeerResponses.read(response)));
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
     }
 
     private static CompletableFuture<Long> refused(String reason) {

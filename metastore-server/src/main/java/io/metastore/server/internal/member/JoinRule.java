@@ -7,20 +7,25 @@ import java.net.URI;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 
 /**
  * The leader's decision on a request to join. It depends only on the present state, so either side can crash after any step.
  *
  * @param automatic whether the leader runs with {@code --initial-cluster-state=auto}
- * @param trusted whether auth is disabled, or the caller has a verified certificate
- * @param admitsNewNames whether clients need no certificate, the caller has a verified one, or the leader's flags list it
+ * @param verified whether TLS has authenticated the caller
+ * @param open whether clients need neither a login nor a certificate, so that anyone could add a member
+ * @param inFlags whether the leader's {@code --initial-cluster} has the joiner
+ * @param waitsAtItsUrl whether a poll of the joiner's peer URL finds it there. It is called only for URLs that the leader knows
  * @param running whether a member is the leader or connected to it
  * @param caughtUp whether a learner has nearly all of the log
  */
 record JoinRule(
         boolean automatic,
-        boolean trusted,
-        boolean admitsNewNames,
+        boolean verified,
+        boolean open,
+        Predicate<Member> inFlags,
+        Predicate<Member> waitsAtItsUrl,
         int maxLearners,
         LongPredicate running,
         LongPredicate caughtUp) {
@@ -48,10 +53,7 @@ record JoinRule(
         if (!automatic) {
             return new Refuse(NOT_OPTED_IN);
         }
-        if (!trusted) {
-            return new Refuse("authentication is enabled, so joining needs a verified peer certificate"
-                    + " (--peer-trusted-ca-file); otherwise run etcdctl member remove and member add as root");
-        }
+
         for (Member member : earlier) {
             if (!member.name().equals(joiner.name()) || !hasSameUrls(member, joiner)) {
                 return new Refuse(member + " has this name or peer URL, but not both; remove it, or change the flags");
@@ -60,12 +62,16 @@ record JoinRule(
                 return new Refuse(member + " is still running");
             }
         }
+        boolean needsNoProof = verified || (open && earlier.isEmpty());
+        if (!needsNoProof && earlier.isEmpty() && !inFlags.test(joiner)) {
+            return new Refuse("clients need a login or a certificate, so a new name needs a verified peer certificate"
+                    + " (--peer-trusted-ca-file); otherwise add it with etcdctl member add");
+        }
+        if (!needsNoProof && !waitsAtItsUrl.test(joiner)) {
+            return new Refuse("the leader does not find this server at its peer URLs " + joiner.peerUrls());
+        }
         if (!earlier.isEmpty()) {
             return new Add(earlier.get(0).id());
-        }
-        if (!admitsNewNames) {
-            return new Refuse("clients need certificates, so a new member needs a verified peer certificate"
-                    + " (--peer-trusted-ca-file); otherwise add it with etcdctl member add");
         }
         // The limit protects the leader from concurrent transfers. A dead or idle learner would hold its place forever.
         List<Member> loading = members.stream()
@@ -89,6 +95,14 @@ record JoinRule(
     static boolean isListedIn(InitialCluster initial, Member joiner) {
         List<URI> listed = initial.peerUrlsByName().get(joiner.name());
         return listed != null && Set.copyOf(listed).equals(Set.copyOf(PeerUrls.of(joiner)));
+    }
+
+    /** Whether the response is that of the joiner. Whoever has sent the request, this server then sends the same one. */
+    static boolean isWaiting(Member joiner, MemberReport response) {
+        return response.waitsForCluster()
+                && response.automatic()
+                && response.responder().name().equals(joiner.name())
+                && hasSameUrls(response.responder(), joiner);
     }
 
     private static boolean hasSameUrls(Member member, Member joiner) {

@@ -282,7 +282,8 @@ class Placement implements PollLoop.Rules {
                                 stored.history(),
                                 stored.appliedIndex(),
                                 url,
-                                0));
+                                0,
+                                null));
             }
         });
         return handshakes;

@@ -106,6 +106,7 @@ public final class PollLoop {
                 new Identity(0, 0),
                 config.advertisePeerUrls(),
                 dialer,
+                ClusterKeyFile.unstored(),
                 blocking,
                 threadPrefix,
                 url -> {},

@@ -327,6 +327,6 @@ class LostVolumesTest extends VolumeScenario {
         a.kill();
 
         a.launch("auto").voter();
-        assertThat(a.refusalOf(b.name, b.peerUrl)).contains("needs a verified peer certificate");
+        assertThat(a.refusalOf(b.name, b.peerUrl)).contains("a new name needs");
     }
 }

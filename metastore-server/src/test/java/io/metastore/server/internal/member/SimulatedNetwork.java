@@ -1,12 +1,16 @@
 package io.metastore.server.internal.member;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.grpc.Status;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
+import io.metastore.server.internal.net.peer.ClusterKey;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.KeyExchange;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
@@ -23,6 +27,9 @@ final class SimulatedNetwork {
     /** Parsing would take a third of the simulation's time. */
     private static final Map<List<String>, List<URI>> PARSED = new ConcurrentHashMap<>();
 
+    /** Knows every ID and URL, and offers the oldest possible key. */
+    private static final KeyExchange STRANGER = new KeyExchange(ClusterKey.random(0), key -> {});
+
     final Map<String, Integer> dns = new HashMap<>();
     /** The polls of serving members that have reached no server, by caller and URL. */
     final Map<String, Integer> unanswered = new HashMap<>();
@@ -34,6 +41,7 @@ final class SimulatedNetwork {
     boolean forcesReportRemovals;
 
     private final SimulatedPods world;
+    private long createdKeys;
 
     SimulatedNetwork(SimulatedPods world) {
         this.world = world;
@@ -113,7 +121,15 @@ final class SimulatedNetwork {
 
     // Handshakes
 
+    /** Also opens the pod's cluster key. The clocks disagree, so a new key can pass for the oldest. */
     Handshake handshakeOf(SimulatedPod pod) {
+        SimulatedPod.Volume volume = pod.volume;
+        if (pod.process.forces) {
+            volume.key = null;
+        }
+        ClusterKey key =
+                volume.key != null ? volume.key : ClusterKey.random(++createdKeys + (createdKeys % 5 == 0 ? 0 : 2));
+        pod.process.keys = new KeyExchange(key, shared -> volume.key = shared);
         return world.fault.handshake(pod, new View(pod));
     }
 
@@ -175,6 +191,9 @@ final class SimulatedNetwork {
             return;
         }
         Status refusal = target.process.handshake.refusalOf(headers);
+        if (refusal == null && !exchangeKeys(caller, url, target)) {
+            return;
+        }
         if (refusal == null) {
             caller.process.links.put(member, target);
             List<URI> earlier = target.process.announced.put(headers.from(), headers.fromUrls());
@@ -190,6 +209,38 @@ final class SimulatedNetwork {
                 caller.process.otherHistories.add(member);
             }
         }
+    }
+
+    /** Returns whether the target accepts the caller's key, if necessary after it has dialed back. A stranger calls first. */
+    private boolean exchangeKeys(SimulatedPod caller, URI url, SimulatedPod target) {
+        if (caller.volume.key != null && caller.volume.key.equals(target.volume.key)) {
+            return true; // signing would double the simulation's time
+        }
+        PeerHeaders forged = STRANGER.sign(caller.process.handshake.headersTo(target.id(), url), true, true);
+        assertThat(accepts(target, forged)).as("%s accepts a stranger", target).isFalse();
+        for (int attempt = 0; attempt < 2; attempt++) {
+            if (accepts(target, signed(caller, target.id(), url))) {
+                return true;
+            }
+            for (URI back : addressesOf(target).getOrDefault(caller.id(), List.of())) {
+                if (resolve(back) == caller) {
+                    var unused = accepts(caller, signed(target, caller.id(), back));
+                }
+            }
+        }
+        return false;
+    }
+
+    private static PeerHeaders signed(SimulatedPod caller, long member, URI url) {
+        boolean listed = caller.volume.members().stream()
+                .anyMatch(one -> one.id() == member && urls(one).contains(url));
+        return caller.process.keys.sign(caller.process.handshake.headersTo(member, url), listed, false);
+    }
+
+    private static boolean accepts(SimulatedPod pod, PeerHeaders caller) {
+        boolean listed = pod.volume.members().stream().anyMatch(one -> one.id() == caller.from());
+        KeyExchange.Verdict verdict = pod.process.keys.check(caller, listed, false);
+        return verdict == KeyExchange.Verdict.PROVEN || verdict == KeyExchange.Verdict.ADOPTED;
     }
 
     private static boolean hasDropped(SimulatedPod forced, SimulatedPod caller) {

@@ -5,8 +5,10 @@ import io.metastore.server.config.InitialCluster;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
+import io.metastore.server.internal.net.peer.ClusterKey;
 import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.KeyExchange;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -41,6 +43,9 @@ final class SimulatedPod {
         /** Null until the member has stored a history ID. */
         HistoryClaim historyFile;
 
+        /** Null until it has shared one with a peer. */
+        ClusterKey key;
+
         StopMark mark = StopMark.NONE;
         List<Member> former = List.of();
 
@@ -64,6 +69,7 @@ final class SimulatedPod {
             copy.identity = identity;
             copy.log = log;
             copy.historyFile = historyFile;
+            copy.key = key;
             copy.bootstrap = bootstrap;
             copy.mark = mark;
             copy.former = former;
@@ -105,6 +111,7 @@ final class SimulatedPod {
         boolean displaced;
 
         Handshake handshake;
+        KeyExchange keys;
         Seat seat;
         SimulatedHistory history;
         SimulatedHost host;

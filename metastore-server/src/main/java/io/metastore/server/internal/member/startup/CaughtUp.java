@@ -37,6 +37,8 @@ final class CaughtUp {
     private static final Duration WAIT_CHECK_INTERVAL = Duration.ofSeconds(2);
 
     private static final int CHECKS_PER_LOG_LINE = 5;
+    private static final long VOTER_POLL_MILLIS = 50;
+    private static final int VOTER_POLLS_PER_LOG_LINE = 200;
 
     private final Prepared prepared;
     private final StartContext context;
@@ -104,6 +106,35 @@ final class CaughtUp {
         profile.addAll(history.foundingCommands()); // after the profile, which sets the level that they need
         profile.addAll(restored); // not before the history, which names the restored revision
         publish(context.config().advertiseClientUrls(), profile);
+    }
+
+    /**
+     * Keeps the member that has restored the backup of a larger cluster from serving alone. Its disk would have the only copy
+     * of a write. Call it once other servers can join.
+     */
+    void awaitSecondVoter() throws StartException, InterruptedException {
+        int initialMembers = context.config().initialCluster().peerUrlsByName().size();
+        // After a removal or a force, the operator means the cluster to be smaller.
+        boolean hasShrunk = !replica.state().members().removed().isEmpty()
+                || prepared.identified().history().isForced();
+        if (context.host().backup() == null
+                || initialMembers == 1
+                || hasShrunk
+                || !prepared.identified().history().isRestored()) {
+            return;
+        }
+        for (long polls = 1; replica.raft().isSoleVoter(); polls++) {
+            if (context.closing().isDone()) {
+                throw new StartException("closed while waiting for a second voter");
+            }
+            if (context.exit().isDone()) {
+                throw context.exit().join();
+            }
+            if (polls % VOTER_POLLS_PER_LOG_LINE == 0) {
+                LOG.warn("waiting for a second voter: the backup is restored, and no other member has copied it yet");
+            }
+            Thread.sleep(VOTER_POLL_MILLIS);
+        }
     }
 
     /** Commits this member's name and client URLs to the member list. */

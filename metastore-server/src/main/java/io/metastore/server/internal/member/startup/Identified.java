@@ -86,7 +86,7 @@ final class Identified {
             locked.listeners().clients().listen();
         }
         RunningDriver exits = watchExits(locked, cluster, state);
-        JoinRequests joins = new JoinRequests(context.config());
+        JoinRequests joins = new JoinRequests(context.config(), locked.dialer());
         PeerNetwork network = listenToPeers(locked, cluster, state, exits, joins);
         PeerHashes hashes = new PeerHashes(
                 state,

@@ -40,6 +40,7 @@ final class Serving {
         background.startUpkeep(
                 context.config(), threads, replica, prepared.disk(), prepared.heap(), identified.hashes());
         background.voter().tick();
+        caughtUp.awaitSecondVoter();
         RunningMember member = listen(caughtUp);
         identified.exits().serving();
         // Only a release that has managed to serve may lock out the previous one.

@@ -34,6 +34,9 @@ record Frame(byte type, long id, String method, byte[] body) {
     /** A bit in the ID of a HELLO: the dialer offers header checksums, or the listener accepts them. */
     static final long CHECKED_HEADERS = 1;
 
+    /** A bit in the ID of the listener's HELLO, which release 29b517be lacks: it takes part in the {@link KeyExchange}. */
+    static final long CHECKS_KEY = 2;
+
     /** Requests the member list in place of a handshake. The body is a {@code MembersRequest}. */
     static final byte MEMBERS = 2;
 

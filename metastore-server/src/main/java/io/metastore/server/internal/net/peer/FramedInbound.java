@@ -88,7 +88,7 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
             }
         } else if (stream == null && frame.type() == Frame.HELLO) {
             offeredFeatures = frame.id();
-            stream = listener.admit(PeerHeaders.read(frame.body()), this);
+            stream = listener.admit(PeerHeaders.read(frame.body()), verified, this);
         } else if (stream == null && frame.type() == Frame.MEMBERS) {
             listener.members(membersRequest(frame), verified)
                     .thenAccept(members -> answer(frame.id(), members.toByteArray(), false));
@@ -109,7 +109,7 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
     @Override
     public void accept() {
         handshakeTimeout.cancel(false);
-        Frame hello = Frame.of(Frame.HELLO, offeredFeatures & Frame.CHECKED_HEADERS, Frame.EMPTY);
+        Frame hello = Frame.of(Frame.HELLO, (offeredFeatures & Frame.CHECKED_HEADERS) | Frame.CHECKS_KEY, Frame.EMPTY);
         send(hello);
         writer.negotiate(hello);
     }

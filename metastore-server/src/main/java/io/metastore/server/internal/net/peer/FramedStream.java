@@ -122,7 +122,7 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
             case Frame.FAILURE -> events.failed(frame.id(), PeerException.of(PeerFailure.parseFrom(frame.body())));
             case Frame.HELLO -> {
                 writer().negotiate(frame);
-                events.opened();
+                events.opened((frame.id() & Frame.CHECKS_KEY) != 0);
             }
             case Frame.PROGRESS -> {}
             case Frame.CLOSE ->

@@ -32,7 +32,7 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
         return ServerServiceDefinition.builder(PeerGrpc.getServiceDescriptor())
                 .addMethod(PeerGrpc.getConnectMethod(), (call, headers) -> {
                     GrpcInbound inbound = new GrpcInbound(call, listener);
-                    inbound.stream = listener.admit(PeerHeaders.read(headers), inbound);
+                    inbound.stream = listener.admit(PeerHeaders.read(headers), isVerified(call), inbound);
                     return inbound;
                 })
                 .addMethod(PeerGrpc.getMembersMethod(), (call, headers) -> members(listener, call, headers))
@@ -41,7 +41,7 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
 
     private static ServerCall.Listener<MembersRequest> members(
             PeerListener listener, ServerCall<MembersRequest, MembersResponse> call, Metadata headers) {
-        boolean verified = Boolean.TRUE.equals(call.getAttributes().get(PeerNegotiation.VERIFIED));
+        boolean verified = isVerified(call);
         return ServerCalls.<MembersRequest, MembersResponse>asyncUnaryCall((request, response) -> {
                     var unused = listener.members(request, verified).thenAccept(members -> {
                         response.onNext(members);
@@ -49,6 +49,10 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
                     });
                 })
                 .startCall(call, headers);
+    }
+
+    private static boolean isVerified(ServerCall<?, ?> call) {
+        return Boolean.TRUE.equals(call.getAttributes().get(PeerNegotiation.VERIFIED));
     }
 
     static int crc32c(byte[] body) {
@@ -60,7 +64,9 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
     @Override
     public synchronized void accept() {
         if (!closed) {
-            call.sendHeaders(new Metadata());
+            Metadata headers = new Metadata();
+            headers.put(PeerHeaders.KEY_PROOF, "checked");
+            call.sendHeaders(headers);
             call.request(1);
         }
     }

@@ -78,7 +78,8 @@ final class GrpcStream extends ClientCall.Listener<PeerAnswer> implements PeerSt
 
     @Override
     public void onHeaders(Metadata headers) {
-        loop.execute(events::opened);
+        boolean checksKey = headers.containsKey(PeerHeaders.KEY_PROOF);
+        loop.execute(() -> events.opened(checksKey));
     }
 
     @Override

@@ -29,6 +29,16 @@ public class Handshake {
     static final Status NO_MEMBER = Status.UNAVAILABLE.withDescription(
             "the caller is no member of this cluster; add it with etcdctl member add");
 
+    /** Neither side logs this refusal, which every new member gets. */
+    static final Status EXCHANGING_KEYS = Status.UNAVAILABLE.withDescription("exchanging the cluster key");
+
+    static final Status NO_KEY = Status.UNAVAILABLE.withDescription(
+            "the caller has not proved the cluster key yet. Two members exchange it once each"
+                    + " reaches the other at its listed peer URL; otherwise copy the file member/cluster-key to the caller, and restart it");
+
+    static final Status NO_PROOF = Status.UNAVAILABLE.withDescription(
+            "the caller sends no cluster key; this member accepts that only once it has reached release 29b517be at the caller's peer URL");
+
     /** The reasons for a closed connection that a caller acts on. */
     public enum Kind {
         REMOVED,
@@ -93,10 +103,11 @@ public class Handshake {
                 cluster.history(),
                 appliedIndex,
                 dialed,
-                cluster.storedIndexOf(member, dialed));
+                cluster.storedIndexOf(member, dialed),
+                null);
     }
 
-    /** Returns null if the caller is accepted. */
+    /** Returns null if the caller is accepted, provided that it passes the {@link KeyExchange}. */
     public @Nullable Status refusalOf(@Nullable PeerHeaders caller) {
         if (caller == null) {
             return Status.INVALID_ARGUMENT.withDescription("missing or malformed peer headers");

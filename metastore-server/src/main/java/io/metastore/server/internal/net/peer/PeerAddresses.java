@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  */
 final class PeerAddresses {
     private final Map<Long, List<URI>> hints = new ConcurrentHashMap<>();
+    private final Map<Long, List<URI>> configured = new ConcurrentHashMap<>();
     private final Map<Long, List<URI>> announced = new ConcurrentHashMap<>();
     private volatile Map<Long, List<URI>> listed = Map.of();
 
@@ -28,19 +29,27 @@ final class PeerAddresses {
         listed = copy;
     }
 
-    /** Sets provisional URLs, from the peer itself or the initial cluster flags. */
+    /** Sets provisional URLs, from the initial cluster flags or a stored member list. */
     void addHint(long member, List<URI> urls) {
         hints.put(member, List.copyOf(urls));
+        configured.put(member, List.copyOf(urls));
     }
 
     /** Sets the URLs from a peer's latest accepted handshake. They reach a peer whose member update is not applied here yet. */
     void announced(long member, List<URI> urls) {
+        hints.put(member, List.copyOf(urls));
         announced.put(member, List.copyOf(urls));
     }
 
     void forget(long member) {
         announced.remove(member);
         hints.remove(member);
+        configured.remove(member);
+    }
+
+    /** Returns a member's URLs without those that only a caller has named. */
+    List<URI> listed(long member) {
+        return listed.getOrDefault(member, configured.getOrDefault(member, List.of()));
     }
 
     /** Returns the URLs to try in order, committed ones first. An announced URL cannot downgrade TLS to plaintext. */

@@ -263,7 +263,7 @@ public final class PeerDiscovery {
         private final CompletableFuture<byte[]> body = new CompletableFuture<>();
 
         @Override
-        public void opened() {}
+        public void opened(boolean checksKey) {}
 
         @Override
         public void progressed() {}

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param appliedIndex the last log entry that the caller's member list includes
  * @param toUrl the URL that the caller has dialed. {@link Handshake} refuses a caller that names none
  * @param toUrlListedAt the log index as of which the caller's stored peer URLs have that one for the recipient; 0 if they do not
+ * @param proof null before {@link KeyExchange#sign}, and from release 29b517be
  */
 public record PeerHeaders(
         long clusterId,
@@ -30,7 +31,8 @@ public record PeerHeaders(
         @Nullable HistoryClaim history,
         long appliedIndex,
         @Nullable URI toUrl,
-        long toUrlListedAt) {
+        long toUrlListedAt,
+        @Nullable KeyProof proof) {
     private static final Metadata.Key<String> CLUSTER = key("metastore-cluster-id");
     private static final Metadata.Key<String> FROM = key("metastore-from");
     private static final Metadata.Key<String> TO = key("metastore-to");
@@ -40,6 +42,9 @@ public record PeerHeaders(
     private static final Metadata.Key<String> APPLIED_INDEX = key("metastore-applied-index");
     private static final Metadata.Key<String> TO_URL = key("metastore-to-url");
     private static final Metadata.Key<String> TO_URL_LISTED_AT = key("metastore-to-url-listed-at");
+    /** Its presence in a gRPC response says the same as {@link Frame#CHECKS_KEY}. */
+    static final Metadata.Key<String> KEY_PROOF = key("metastore-key-proof");
+
     static final int MAX_URLS = 16;
 
     private static Metadata.Key<String> key(String name) {
@@ -48,6 +53,11 @@ public record PeerHeaders(
 
     public PeerHeaders {
         fromUrls = List.copyOf(fromUrls);
+    }
+
+    PeerHeaders with(KeyProof added) {
+        return new PeerHeaders(
+                clusterId, from, to, fromUrls, toHasServed, history, appliedIndex, toUrl, toUrlListedAt, added);
     }
 
     /** Whether the caller says that it has dialed one of these URLs. */
@@ -76,6 +86,9 @@ public record PeerHeaders(
         if (toUrlListedAt != 0) {
             metadata.put(TO_URL_LISTED_AT, Long.toString(toUrlListedAt));
         }
+        if (proof != null) {
+            metadata.put(KEY_PROOF, proof.encode());
+        }
         return metadata;
     }
 
@@ -93,7 +106,16 @@ public record PeerHeaders(
         Metadata metadata = new Metadata();
         for (String line : new String(bytes, US_ASCII).split("\n", -1)) {
             for (Metadata.Key<String> key : List.of(
-                    CLUSTER, FROM, TO, FROM_URLS, TO_HAS_SERVED, HISTORY, APPLIED_INDEX, TO_URL, TO_URL_LISTED_AT)) {
+                    CLUSTER,
+                    FROM,
+                    TO,
+                    FROM_URLS,
+                    TO_HAS_SERVED,
+                    HISTORY,
+                    APPLIED_INDEX,
+                    TO_URL,
+                    TO_URL_LISTED_AT,
+                    KEY_PROOF)) {
                 if (line.startsWith(key.name() + "=")) {
                     metadata.put(key, line.substring(key.name().length() + 1));
                 }
@@ -124,6 +146,7 @@ public record PeerHeaders(
             String appliedIndex = metadata.get(APPLIED_INDEX);
             String toUrl = metadata.get(TO_URL);
             String listedAt = metadata.get(TO_URL_LISTED_AT);
+            String proof = metadata.get(KEY_PROOF);
             return new PeerHeaders(
                     Long.parseUnsignedLong(cluster, 16),
                     Long.parseUnsignedLong(from, 16),
@@ -133,7 +156,8 @@ public record PeerHeaders(
                     history == null ? null : HistoryClaim.decode(history),
                     appliedIndex == null ? 0 : Long.parseLong(appliedIndex),
                     toUrl == null ? null : new URI(toUrl),
-                    listedAt == null ? 0 : Long.parseLong(listedAt));
+                    listedAt == null ? 0 : Long.parseLong(listedAt),
+                    proof == null ? null : KeyProof.decode(proof));
         } catch (IllegalArgumentException | URISyntaxException malformed) {
             return null;
         }

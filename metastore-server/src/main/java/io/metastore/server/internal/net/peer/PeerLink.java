@@ -73,6 +73,7 @@ final class PeerLink implements AutoCloseable {
 
     private volatile boolean up;
     private volatile boolean refused;
+    private volatile boolean keyless;
 
     // Guarded by this.
     private final PeerStateLog log;
@@ -101,6 +102,11 @@ final class PeerLink implements AutoCloseable {
     /** Whether the peer's address refused the latest attempt. */
     boolean isRefused() {
         return refused;
+    }
+
+    /** Whether the connected server runs release 29b517be, which has no cluster key. */
+    boolean isKeyless() {
+        return keyless;
     }
 
     /** When the link came up; null if it is down. */
@@ -220,8 +226,8 @@ final class PeerLink implements AutoCloseable {
     }
 
     /** Closes unwanted connections; the link reconnects later. */
-    synchronized void reset() {
-        end("reset");
+    synchronized void reset(String reason) {
+        end(reason);
     }
 
     /** Closes the connections, and opens none for some seconds or until {@link #resume}. */
@@ -259,6 +265,7 @@ final class PeerLink implements AutoCloseable {
                 : Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS * Math.max(1, attempts));
         up = false;
         refused = false;
+        keyless = false;
         hasFailed = true;
         connections = List.of();
         notifyAll();
@@ -271,12 +278,13 @@ final class PeerLink implements AutoCloseable {
         loop.schedule(this::connectIfDue, pause);
     }
 
-    private synchronized void accepted(Connection connection) {
+    private synchronized void accepted(Connection connection, boolean checksKey) {
         if (up || !connections.contains(connection)) {
             return;
         }
         sinceNanos = System.nanoTime();
         refused = false;
+        keyless = !checksKey;
         if (connections.size() == 1) {
             connections = List.of(connection, new Connection(connection.url, connection.grpc));
             return;
@@ -323,8 +331,8 @@ final class PeerLink implements AutoCloseable {
         }
 
         @Override
-        public void opened() {
-            accepted(this);
+        public void opened(boolean checksKey) {
+            accepted(this, checksKey);
         }
 
         @Override

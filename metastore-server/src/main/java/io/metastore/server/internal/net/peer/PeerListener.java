@@ -51,6 +51,10 @@ final class PeerListener implements AutoCloseable {
         /** Must not block. */
         void call(Caller from, String method, byte[] body, PeerTransport.Reply reply);
 
+        /** Returns null if the caller has shown that it is a member. */
+        @Nullable
+        Status authenticate(PeerHeaders caller, boolean verified);
+
         void connected(PeerHeaders caller);
 
         /** A caller with this ID runs {@link Handshake#OLD_BUILD}. */
@@ -147,8 +151,11 @@ final class PeerListener implements AutoCloseable {
 
     /** Completes a handshake. Returns null, and closes the connection, if the caller is refused. */
     @Nullable
-    InboundStream admit(@Nullable PeerHeaders headers, InboundStream.Wire wire) {
+    InboundStream admit(@Nullable PeerHeaders headers, boolean verified, InboundStream.Wire wire) {
         Status refusal = handshake.refusalOf(headers);
+        if (headers != null && refusal == null) {
+            refusal = target.authenticate(headers, verified);
+        }
         if (headers == null || refusal != null) {
             logRefusal(headers, refusal == null ? Status.INTERNAL : refusal);
             if (headers != null && refusal != null && Handshake.OLD_CALLER.equals(refusal.getDescription())) {
@@ -192,6 +199,9 @@ final class PeerListener implements AutoCloseable {
      * text for a removal or an ID mismatch, so these texts must not appear when only the caller is at fault.
      */
     private void logRefusal(@Nullable PeerHeaders headers, Status refusal) {
+        if (refusal.equals(Handshake.EXCHANGING_KEYS)) {
+            return;
+        }
         String reason = Handshake.REMOVED.equals(refusal.getDescription())
                 ? "the caller was removed"
                 : PeerStateLog.causeOf(refusal);
@@ -226,6 +236,10 @@ final class PeerListener implements AutoCloseable {
         return streams.values().stream().anyMatch(caller -> caller.member() == member);
     }
 
+    void closeStreams(Status reason) {
+        streams.keySet().forEach(wire -> wire.close(reason));
+    }
+
     /** Closes a removed member's streams. */
     void closeRemoved(long member) {
         streams.forEach((wire, caller) -> {
@@ -237,7 +251,7 @@ final class PeerListener implements AutoCloseable {
 
     @Override
     public void close() {
-        streams.keySet().forEach(wire -> wire.close(Status.UNAVAILABLE.withDescription("the member is shutting down")));
+        closeStreams(Status.UNAVAILABLE.withDescription("the member is shutting down"));
         var unused = framed.close();
         servers.forEach(Server::shutdownNow);
         try {

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.net.peer;
 
+import io.grpc.Status;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
 import io.metastore.server.internal.net.tls.ServerTls;
@@ -42,6 +43,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
      * @param listen the URLs to listen on
      * @param tls for TLS listeners; null if there are none
      * @param dialer opens channels to peers
+     * @param keys authenticates the callers that TLS does not
      * @param maxMessageBytes the inbound message size limit
      * @param electionTimeout scales the timeout of a silent connection
      * @param onRemoved called with the URL of each server that reports this member as removed
@@ -53,6 +55,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             List<Listener> listen,
             @Nullable ServerTls tls,
             PeerDialer dialer,
+            KeyExchange keys,
             int maxMessageBytes,
             String threadPrefix,
             Duration electionTimeout,
@@ -214,7 +217,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         blocked = urls;
         links.forEach((member, link) -> {
             if (isBlocked(member)) {
-                link.reset();
+                link.reset("reset");
             } else {
                 link.connectNow();
             }
@@ -391,7 +394,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         public void disconnect(long member) {
             PeerLink link = links.get(member);
             if (link != null) {
-                link.reset();
+                link.reset("reset");
             }
         }
 
@@ -421,6 +424,31 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         }
 
         @Override
+        public @Nullable Status authenticate(PeerHeaders caller, boolean verified) {
+            long member = caller.from();
+            if (caller.proof() == null) {
+                // A stranger can omit the proof too, so the server that this member has dialed must lack it as well.
+                PeerLink link = links.get(member);
+                return verified || (link != null && link.isKeyless()) ? null : Handshake.NO_PROOF;
+            }
+            boolean listed = !addresses.listed(member).isEmpty();
+            return switch (settings.keys().check(caller, listed, verified)) {
+                case PROVEN -> null;
+                case ADOPTED -> {
+                    // The peers that have the previous key get this one by a new handshake in each direction.
+                    listener.closeStreams(Handshake.EXCHANGING_KEYS);
+                    links.values().forEach(other -> other.reset(PeerStateLog.causeOf(Handshake.EXCHANGING_KEYS)));
+                    yield null;
+                }
+                case EXCHANGING -> {
+                    connectNow(member);
+                    yield verified ? null : Handshake.EXCHANGING_KEYS;
+                }
+                case REFUSED -> verified ? null : Handshake.NO_KEY;
+            };
+        }
+
+        @Override
         public void connected(PeerHeaders caller) {
             called = true;
             PeerLink link = links.get(caller.from());
@@ -428,7 +456,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
                 link.resume();
             }
             addresses.announced(caller.from(), caller.fromUrls());
-            suggest(caller.from(), caller.fromUrls());
+            connectNow(caller.from());
         }
 
         /** An old build accepts this member's calls, and would follow its log. A connected member is not the caller. */
@@ -464,7 +492,11 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
 
         @Override
         public PeerStream open(long member, URI url, boolean grpc, PeerLoop loop, PeerStream.Events events) {
-            PeerHeaders headers = handshake.headersTo(member, url);
+            PeerHeaders headers = settings.keys()
+                    .sign(
+                            handshake.headersTo(member, url),
+                            addresses.listed(member).contains(url),
+                            "https".equals(url.getScheme()));
             if (grpc) {
                 return new GrpcStream(settings.dialer().channelTo(url), loop, settings.maxMessageBytes(), events)
                         .start(headers);

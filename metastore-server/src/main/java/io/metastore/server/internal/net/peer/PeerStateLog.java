@@ -51,7 +51,7 @@ final class PeerStateLog {
         if (causes.size() == MAX_CAUSES) {
             causes.clear();
         }
-        if (!causes.add(url + " " + cause)) {
+        if (cause.equals(Handshake.EXCHANGING_KEYS.getDescription()) || !causes.add(url + " " + cause)) {
             return;
         }
         if (cause.startsWith(Handshake.CLUSTER_MISMATCH)) {

@@ -34,7 +34,17 @@ class LeaderCallsTest {
     void callThatItsCallerGaveUpIsNotSentToTheNextLeader() throws Exception {
         var timer = Executors.newSingleThreadScheduledExecutor();
         var settings = new PeerNetwork.Settings(
-                1, 1, List.of(), List.of(), null, TestDialers.plain(), 1 << 20, "calls-", TIMEOUT, reporter -> {});
+                1,
+                1,
+                List.of(),
+                List.of(),
+                null,
+                TestDialers.plain(),
+                TestDialers.sharedKey(),
+                1 << 20,
+                "calls-",
+                TIMEOUT,
+                reporter -> {});
         try (PeerNetwork peers = PeerNetwork.start(settings, VIEW)) {
             var leadership = new AtomicReference<>(new Leadership(1, 0, false, false));
             List<Long> served = new CopyOnWriteArrayList<>();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.primitives.Ints;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
@@ -81,6 +82,7 @@ class PeerConnectionsTest {
                 List.of(listener),
                 null,
                 dialer,
+                TestDialers.sharedKey(),
                 8 << 20,
                 "test-",
                 Duration.ofSeconds(1),
@@ -252,11 +254,28 @@ class PeerConnectionsTest {
     void acceptsTheHandshakeOfTheOldestSupportedRelease(String history) throws Exception {
         String dialed = "\nmetastore-to-url=" + urlOf(calleePort);
 
-        Frame response = greet("\nmetastore-applied-index=5" + dialed + history);
+        try (ServerSocket released = new ServerSocket(0, 2, InetAddress.getLoopbackAddress())) {
+            callee.setMembers(Map.of(CALLER, List.of(urlOf(released.getLocalPort()))));
+            try (Socket first = acceptWithoutKey(released);
+                    Socket second = acceptWithoutKey(released)) {
+                assertThat(first.getPort()).isNotEqualTo(second.getPort());
 
-        assertThat(response.enablesCheckedHeaders())
-                .as(() -> new String(response.body(), US_ASCII))
-                .isTrue();
+                Frame response = greet("\nmetastore-applied-index=5" + dialed + history);
+
+                assertThat(response.enablesCheckedHeaders())
+                        .as(() -> new String(response.body(), US_ASCII))
+                        .isTrue();
+            }
+        }
+    }
+
+    /** Accepts a handshake as 29b517be does. */
+    private static Socket acceptWithoutKey(ServerSocket server) throws IOException {
+        Socket socket = server.accept();
+        socket.getOutputStream().write(Ints.toByteArray(Preface.ACCEPT));
+        socket.getOutputStream()
+                .write(Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS, Frame.EMPTY).head(false));
+        return socket;
     }
 
     @ParameterizedTest
@@ -299,6 +318,19 @@ class PeerConnectionsTest {
                 () -> callee.connectedFor(CALLER) != null && peer.connectedFor(CALLEE) != null);
         unused = greet(""); // a copy that was not upgraded
         assertThat(callee.traffic().get(CALLER).disconnects()).isEqualTo(1);
+    }
+
+    @Test
+    void callerCannotOmitTheKeyByPosingAsThePreviousRelease() throws Exception {
+        int port = FreePorts.next();
+        var unused = start(CALLER, port);
+        callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
+        Eventually.await(TIMEOUT, () -> "a connection", () -> callee.connectedFor(CALLER) != null);
+
+        Frame response = greet("\nmetastore-to-url=" + urlOf(calleePort));
+
+        assertThat(response.type()).isEqualTo(Frame.CLOSE);
+        assertThat(new String(response.body(), US_ASCII)).contains("cluster key");
     }
 
     /** Sends the headers of every build and the given ones to the callee, and returns its first frame. */

@@ -87,6 +87,7 @@ class PeerNetworkTest {
                                 new InetSocketAddress("127.0.0.1", port), true, false, Listener.Traffic.GRPC)),
                         null,
                         DIALER,
+                        TestDialers.sharedKey(),
                         MAX_MESSAGE_BYTES,
                         "test-" + id + "-",
                         Duration.ofSeconds(1),
@@ -427,8 +428,9 @@ class PeerNetworkTest {
         CompletableFuture<PeerAnswer> response = new CompletableFuture<>();
         URI url = URI.create("http://127.0.0.1:1");
         PeerGrpc.newStub(channel)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
-                        new PeerHeaders(1, 12, 11, List.of(url), false, null, 0, url, 0).toMetadata()))
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(TestDialers.sharedKey()
+                        .sign(new PeerHeaders(1, 12, 11, List.of(url), false, null, 0, url, 0, null), false, false)
+                        .toMetadata()))
                 .connect(new StreamObserver<>() {
                     @Override
                     public void onNext(PeerAnswer got) {

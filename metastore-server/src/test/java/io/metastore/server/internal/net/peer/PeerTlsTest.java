@@ -119,6 +119,7 @@ class PeerTlsTest {
                         List.of(new Listener(address, listening == null, listening != null, Listener.Traffic.GRPC)),
                         listening == null ? null : ServerTls.load(listening, timer),
                         new PeerDialer(PeerClientTls.load(calling)),
+                        TestDialers.sharedKey(),
                         1 << 20,
                         "test-" + id + "-",
                         Duration.ofSeconds(1),

@@ -10,11 +10,13 @@ import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.config.Flag;
+import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +33,9 @@ class SoleMemberTest {
     private final URI url = URI.create("http://127.0.0.1:" + FreePorts.next());
     private final URI callerUrl = URI.create("http://127.0.0.1:" + FreePorts.next());
 
+    private final KeyExchange keys =
+            new KeyExchange(ClusterKey.random(System.currentTimeMillis() + 3_600_000), key -> {});
+
     @Test
     void peerPortServesOnlyAnAddedMember(@TempDir Path directory) throws Exception {
         Map<Flag, String> flags =
@@ -39,7 +44,7 @@ class SoleMemberTest {
             ResponseHeader ids = MaintenanceGrpc.newBlockingStub(member.channel())
                     .status(StatusRequest.getDefaultInstance())
                     .getHeader();
-            try (PeerNetwork stranger = caller(1, ids)) {
+            try (PeerNetwork stranger = caller(1, ids, FreePorts.next())) {
                 assertThat(stranger.connect(0).awaitReachable(ids.getMemberId(), 1_500))
                         .isFalse();
             }
@@ -52,38 +57,41 @@ class SoleMemberTest {
                     .getMember()
                     .getID();
 
-            try (PeerNetwork added = caller(id, ids)) {
+            try (PeerNetwork impostor = caller(id, ids, FreePorts.next())) {
+                assertThat(Eventually.holds(Duration.ofMillis(500), () -> impostor.isConnected(ids.getMemberId())))
+                        .as("a server with the added member's ID and URL, but at another port")
+                        .isFalse();
+            }
+            try (PeerNetwork added = caller(id, ids, callerUrl.getPort())) {
                 Eventually.await(
                         Duration.ofSeconds(20),
                         () -> "a connection",
                         () -> added.connectedFor(ids.getMemberId()) != null);
             }
 
-            try (PeerNetwork stranger = caller(1, ids)) {
+            // A member that this one does not know yet has the key too.
+            try (PeerNetwork unknown = caller(1, ids, FreePorts.next())) {
                 Eventually.await(
                         Duration.ofSeconds(20),
                         () -> "a connection",
-                        () -> stranger.connectedFor(ids.getMemberId()) != null);
-
+                        () -> unknown.connectedFor(ids.getMemberId()) != null);
                 var unused = ClusterGrpc.newBlockingStub(member.channel())
                         .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
-
                 Eventually.await(
-                        Duration.ofSeconds(20),
-                        () -> "its end",
-                        () -> stranger.connectedFor(ids.getMemberId()) == null);
+                        Duration.ofSeconds(20), () -> "its end", () -> unknown.connectedFor(ids.getMemberId()) == null);
             }
         }
     }
 
-    private PeerNetwork caller(long id, ResponseHeader callee) throws IOException {
+    private PeerNetwork caller(long id, ResponseHeader callee, int port) throws IOException {
         var settings = new PeerNetwork.Settings(
                 callee.getClusterId(),
                 id,
                 List.of(callerUrl),
-                List.of(),
+                List.of(new Listener(new InetSocketAddress("127.0.0.1", port), true, false, Listener.Traffic.GRPC)),
                 null,
                 TestDialers.plain(),
+                keys,
                 1 << 20,
                 "test-",
                 Duration.ofSeconds(1),

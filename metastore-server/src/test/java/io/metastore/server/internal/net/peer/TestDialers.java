@@ -8,7 +8,14 @@ import java.io.UncheckedIOException;
 /** Creates peer dialers for tests. */
 final class TestDialers {
 
+    private static final ClusterKey KEY = ClusterKey.random(1);
+
     private TestDialers() {}
+
+    /** Returns an exchange that has the same key as all others from here. */
+    static KeyExchange sharedKey() {
+        return new KeyExchange(KEY, key -> {});
+    }
 
     /** Returns a dialer without TLS. */
     static PeerDialer plain() {

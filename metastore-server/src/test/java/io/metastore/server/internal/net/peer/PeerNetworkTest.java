@@ -210,7 +210,7 @@ class PeerNetworkTest {
         second.suggest(11, List.of(first));
         Eventually.await(BOUND, () -> "a connection", () -> reaches(second, 11));
 
-        assertThatThrownBy(() -> second.callWithEntries(11, "Propose", new byte[1], BOUND)
+        assertThatThrownBy(() -> second.callWithEntries(11, "ProposeInTerm", new byte[1], BOUND)
                         .get())
                 .cause()
                 .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())

@@ -34,8 +34,14 @@ tls:
   clientSecret: ""
   # From a CA that signs only members, with the usages serverAuth and clientAuth, for *.NAME-peers.NAMESPACE.svc and
   # *.NAME-peers.NAMESPACE.svc.cluster.local. It changes the peer URLs, so set it at the installation or with a restore.
-  # With only clientSecret, each additional replica needs "etcdctl member add" first.
+  # It replaces sharedSecret.
   peerSecret: ""
+
+# Mutual TLS between the members, from one secret. To turn it off later, see docs/operations/enable-peer-tls.md.
+sharedSecret:
+  enabled: true
+  # A Secret with the key "secret". By default the chart generates NAME-peers once, which needs access to the cluster.
+  existingSecret: ""
 
 # Opens the peer port to the members only, and the client port to this namespace, or with tls.clientSecret to all.
 networkPolicy:

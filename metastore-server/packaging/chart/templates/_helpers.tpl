@@ -52,6 +52,13 @@ resources:
 {{ if .Values.tls.peerSecret }}https{{ else }}http{{ end }}
 {{- end }}
 
+{{/* The name of the Secret for --peer-secret-file; empty if there is none. */}}
+{{- define "metastore.sharedSecret" -}}
+{{- if and .Values.sharedSecret.enabled (not .Values.tls.peerSecret) }}
+{{- .Values.sharedSecret.existingSecret | default (print (include "metastore.name" .) "-peers") }}
+{{- end }}
+{{- end }}
+
 {{/* Lists every replica, so that no subset of empty volumes can found a new cluster. */}}
 {{- define "metastore.initialCluster" -}}
 {{- range $i := until (int .Values.replicas) }}
@@ -121,7 +128,7 @@ volumeMounts:
 
 {{/* Maps each directory in /etc/metastore to its Secret. */}}
 {{- define "metastore.secrets" -}}
-{{- range $name, $secret := dict "client" .Values.tls.clientSecret "peer" .Values.tls.peerSecret "s3" .Values.s3.caSecret }}
+{{- range $name, $secret := dict "client" .Values.tls.clientSecret "peer" .Values.tls.peerSecret "shared" (include "metastore.sharedSecret" .) "s3" .Values.s3.caSecret }}
 {{- with $secret }}
 {{ $name }}: {{ quote . }}
 {{- end }}

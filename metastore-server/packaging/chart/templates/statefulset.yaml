@@ -62,6 +62,9 @@ spec:
             - --peer-trusted-ca-file=/etc/metastore/peer/ca.crt
             - --peer-client-cert-auth
             {{- end }}
+            {{- if include "metastore.sharedSecret" . }}
+            - --peer-secret-file=/etc/metastore/shared/secret
+            {{- end }}
             {{- if .Values.backup.url }}
             - {{ print "--backup-dir=" .Values.backup.url | quote }}
             - {{ print "--backup-retention=" .Values.backup.retention | quote }}

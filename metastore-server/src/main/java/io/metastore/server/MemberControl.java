@@ -1,6 +1,7 @@
 package io.metastore.server;
 
 import io.grpc.Channel;
+import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.server.internal.member.startup.StoreAdmin;
 import io.metastore.server.internal.replication.Replica;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -65,6 +66,11 @@ public final class MemberControl {
     /** Makes a new cluster start from a snapshot file instead of empty. Call it before the start. */
     public void setBackup(Path file) {
         server.setBackup(file);
+    }
+
+    /** Replaces {@code --peer-secret-file}. Call it before the start. */
+    public void setPeerSecrets(PeerSecrets secrets) {
+        server.setPeerSecrets(secrets);
     }
 
     /** Replaces the peer URLs that the member cannot connect to. */

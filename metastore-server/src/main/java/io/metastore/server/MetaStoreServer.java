@@ -3,6 +3,7 @@ package io.metastore.server;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.ManagedChannel;
 import io.grpc.inprocess.InProcessChannelBuilder;
+import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.raft.FatalHandler;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
@@ -55,6 +56,7 @@ public final class MetaStoreServer implements AutoCloseable {
     private volatile @Nullable MeterRegistry meters;
     private volatile @Nullable Object openTelemetry;
     private volatile @Nullable Path backup;
+    private volatile @Nullable PeerSecrets peerSecrets;
     private final InjectedFaults faults = new InjectedFaults();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
     private final AtomicBoolean removed = new AtomicBoolean();
@@ -124,7 +126,8 @@ public final class MetaStoreServer implements AutoCloseable {
             throw new StartException("the server was closed before it started");
         }
         member = RunningMember.start(
-                config, new HostHooks(reaction, this::removed, closing, faults, meters, openTelemetry, backup));
+                config,
+                new HostHooks(reaction, this::removed, closing, faults, meters, openTelemetry, backup, peerSecrets));
     }
 
     /** Handles a fatal error. The caller may hold locks that the shutdown needs, so the shutdown gets its own thread. */
@@ -242,6 +245,10 @@ public final class MetaStoreServer implements AutoCloseable {
 
     void setTracing(OpenTelemetryTracing tracing) {
         openTelemetry = tracing.openTelemetry();
+    }
+
+    void setPeerSecrets(PeerSecrets secrets) {
+        peerSecrets = secrets;
     }
 
     void setBackup(Path file) {

@@ -361,7 +361,8 @@ class EmbeddingTest {
         };
         assertThatThrownBy(() -> RunningMember.start(
                         config,
-                        new HostHooks((what, cause) -> {}, () -> {}, broken, new InjectedFaults(), null, null, null)))
+                        new HostHooks(
+                                (what, cause) -> {}, () -> {}, broken, new InjectedFaults(), null, null, null, null)))
                 .hasCauseInstanceOf(LinkageError.class);
 
         RunningMember.start(
@@ -371,6 +372,7 @@ class EmbeddingTest {
                                 () -> {},
                                 new CompletableFuture<>(),
                                 new InjectedFaults(),
+                                null,
                                 null,
                                 null,
                                 null))

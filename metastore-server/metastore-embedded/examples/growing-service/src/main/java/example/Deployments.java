@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -34,10 +35,11 @@ public final class Deployments {
             shares.add(awaitEvenShares(only));
         }
         Map<String, URI> peers = Map.of("a", freeUrl(), "b", freeUrl(), "c", freeUrl());
+        String secret = UUID.randomUUID().toString(); // a real service reads it from its configuration
         Path backup = data.resolve("backup.db");
-        try (MetaStore a = start("a", data.resolve("a"), peers, ANY_PORT);
-                MetaStore b = start("b", data.resolve("b"), peers, ANY_PORT);
-                MetaStore c = start("c", data.resolve("c"), peers, ANY_PORT)) {
+        try (MetaStore a = start("a", data.resolve("a"), peers, secret, ANY_PORT);
+                MetaStore b = start("b", data.resolve("b"), peers, secret, ANY_PORT);
+                MetaStore c = start("c", data.resolve("c"), peers, secret, ANY_PORT)) {
             try (Scheduler first = new Scheduler("a", a.client());
                     Scheduler second = new Scheduler("b", b.client());
                     Scheduler third = new Scheduler("c", c.client())) {
@@ -53,23 +55,25 @@ public final class Deployments {
                 client.admin().snapshot(backup);
             }
         }
-        try (MetaStore restored = restore("a", data.resolve("restored"), Map.of("a", peers.get("a")), backup);
+        try (MetaStore restored = restore("a", data.resolve("restored"), Map.of("a", peers.get("a")), secret, backup);
                 Scheduler only = new Scheduler("only", restored.client())) {
             shares.add(awaitEvenShares(only));
         }
         return shares;
     }
 
-    private static MetaStore start(String name, Path dataDir, Map<String, URI> peers, URI clientUrl) {
+    private static MetaStore start(String name, Path dataDir, Map<String, URI> peers, String secret, URI clientUrl) {
         return MetaStore.inMemory(dataDir)
                 .cluster(name, peers)
+                .peerSecret(secret)
                 .listen(clientUrl)
                 .start();
     }
 
-    private static MetaStore restore(String name, Path dataDir, Map<String, URI> peers, Path backup) {
+    private static MetaStore restore(String name, Path dataDir, Map<String, URI> peers, String secret, Path backup) {
         return MetaStore.inMemory(dataDir)
                 .cluster(name, peers)
+                .peerSecret(secret)
                 .restoreFrom(backup)
                 .start();
     }

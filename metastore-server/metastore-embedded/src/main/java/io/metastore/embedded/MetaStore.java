@@ -13,6 +13,7 @@ import io.metastore.embedded.internal.setup.Flags;
 import io.metastore.embedded.internal.setup.TempDirectory;
 import io.metastore.embedded.internal.tracing.TracingRouter;
 import io.metastore.embedded.metrics.MetricsSink;
+import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.raft.internal.workaround.SharedThreads;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -226,6 +227,7 @@ public final class MetaStore implements AutoCloseable {
         private @Nullable MetaStoreClient joinThrough;
         private boolean clustered;
         private @Nullable Path backup;
+        private @Nullable PeerSecrets peerSecrets;
         private @Nullable MetricsSink metrics;
         private @Nullable OpenTelemetryTracing tracing;
 
@@ -294,6 +296,18 @@ public final class MetaStore implements AutoCloseable {
             }
             cluster(name, Map.of(name, peerUrl));
             joinThrough = Objects.requireNonNull(cluster, "cluster");
+            return this;
+        }
+
+        /**
+         * Encrypts the connections between members, and admits only those that have this secret. The peer URLs stay {@code http}.
+         *
+         * @param secret at least 32 random characters, as from {@code openssl rand -hex 32}, and the same on all members. During a
+         *     rotation it has the old and the new one, on a line each
+         * @throws IllegalArgumentException if the secret is too short or has a space
+         */
+        public Builder peerSecret(String secret) {
+            peerSecrets = PeerSecrets.parse(secret);
             return this;
         }
 
@@ -453,6 +467,9 @@ public final class MetaStore implements AutoCloseable {
         private LocalMember startObserved(LocalMember member) {
             if (backup != null) {
                 member.control().setBackup(backup);
+            }
+            if (peerSecrets != null) {
+                member.control().setPeerSecrets(peerSecrets);
             }
             if (tracing != null) {
                 member.control().setTracing(tracing.forServer());

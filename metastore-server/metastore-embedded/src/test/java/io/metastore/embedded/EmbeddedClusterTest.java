@@ -110,6 +110,9 @@ class EmbeddedClusterTest {
                         .restoreFrom(backup)
                         .startAsync());
         running.put("a", member("a").restoreFrom(backup).startAsync());
+        assertThat(ready("a").admin().members())
+                .filteredOn(member -> !member.learner())
+                .hasSizeGreaterThan(1);
         for (String name : peers.keySet()) {
             assertThat(valueOn(name)).isEqualTo("old");
         }
@@ -237,6 +240,45 @@ class EmbeddedClusterTest {
                 .cause()
                 .isInstanceOfSatisfying(StartupException.class, failure -> assertThat(failure.reason())
                         .isEqualTo(StartupException.Reason.CANCELLED));
+    }
+
+    @Test
+    @Timeout(value = 4, unit = TimeUnit.MINUTES)
+    void peerSecretIsTurnedOnAndOffByOneRollingRestart() throws Exception {
+        String secret = "s".repeat(32);
+        peers.keySet().forEach(name -> running.put(name, member(name).startAsync()));
+        ready("a").put("k", "v");
+        for (String name : peers.keySet()) {
+            assertThat(refusingPlaintext()).isZero();
+            restart(name, member(name).peerSecret(secret));
+        }
+        await(() -> refusingPlaintext() == 3);
+
+        loseDisk("c");
+        running.put("c", member("c").peerSecret(secret).startAsync());
+        assertThat(valueOn("c")).isEqualTo("v");
+        assertThat(refusingPlaintext()).isEqualTo(3);
+
+        ready("a").admin().holdFeatureLevel(5);
+        await(() -> refusingPlaintext() == 0);
+        for (String name : peers.keySet()) {
+            restart(name, member(name));
+        }
+    }
+
+    private void restart(String name, MetaStore.Builder changed) throws Exception {
+        for (String each : peers.keySet()) {
+            ready(each);
+        }
+        running.get(name).close();
+        running.put(name, changed.startAsync());
+        assertThat(valueOn(name)).isEqualTo("v");
+    }
+
+    private long refusingPlaintext() {
+        return peers.keySet().stream()
+                .filter(name -> Files.exists(directory.resolve(name + "/member/secret-required")))
+                .count();
     }
 
     @Test

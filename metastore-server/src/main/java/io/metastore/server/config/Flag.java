@@ -657,6 +657,12 @@ public enum Flag {
             "peer-cert-allowed-uri",
             "",
             "Accept only peer certificates with one of these URIs, or with a name that another flag allows."),
+    PEER_SECRET_FILE(
+            METASTORE,
+            TEXT,
+            "peer-secret-file",
+            "",
+            "Path to a secret that all members share. It gives mutual TLS on http peer URLs, without certificates."),
     CLIENT_CERT_URI_AS_USER(
             METASTORE,
             BOOL,

@@ -8,13 +8,19 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The peer listeners and the peer TLS configuration (etcd: server/embed/config.go, PeerSelfCert; client/pkg/transport).
  *
+ * @param secretFile null without {@code --peer-secret-file}
  * @param leaderPriority this member's rank among its peers: a leader hands over to a healthy voter with a higher value
  */
-public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
+public record PeerDoor(
+        List<URI> urls, TlsConfig tls, @Nullable Path secretFile, int leaderPriority) {
+
+    public static final String SECRET_CONFLICT =
+            "a peer secret brings its own TLS: use http in the peer URLs, and neither --peer-cert-file nor --peer-auto-tls";
 
     public PeerDoor {
         urls = List.copyOf(urls);
@@ -32,7 +38,17 @@ public record PeerDoor(List<URI> urls, TlsConfig tls, int leaderPriority) {
                                         .formatted(url));
             }
         }
-        return new PeerDoor(urls, tls, (int) typed.between(Flag.LEADER_PRIORITY, Integer.MIN_VALUE, Integer.MAX_VALUE));
+        PeerDoor door = new PeerDoor(urls, tls, TlsOptions.path(options, Flag.PEER_SECRET_FILE), (int)
+                typed.between(Flag.LEADER_PRIORITY, Integer.MIN_VALUE, Integer.MAX_VALUE));
+        if (door.secretFile != null && !door.fitsSecret()) {
+            typed.problems().add(SECRET_CONFLICT);
+        }
+        return door;
+    }
+
+    /** Whether the settings leave TLS to a peer secret. */
+    public boolean fitsSecret() {
+        return !tls.hasServerCertificate() && urls.stream().noneMatch(TlsOptions::isTls);
     }
 
     /** As in etcd, an explicit certificate overrides --peer-auto-tls. */

@@ -29,6 +29,7 @@ final class SecurityFlags {
             Flag.CLIENT_CERT_ALLOWED_URI,
             Flag.PEER_CERT_ALLOWED_URI,
             Flag.CLIENT_CERT_URI_AS_USER,
+            Flag.PEER_SECRET_FILE,
             Flag.AUDIT_LOG,
             Flag.CONSOLE_READ_ONLY,
             Flag.STANDBY_CACERT,

@@ -396,10 +396,11 @@ class ServerConfigTest {
     };
 
     /**
-     * Flags that cannot change the configuration here. The first two accept only one value, and the last is ignored if
-     * a certificate is set.
+     * Flags that cannot change the configuration here. The first two accept only one value, the third is ignored if
+     * a certificate is set, and the last excludes one.
      */
-    private static final Set<Flag> SETTLED = Set.of(Flag.DISCOVERY_FALLBACK, Flag.LOGGER, Flag.PEER_AUTO_TLS);
+    private static final Set<Flag> SETTLED =
+            Set.of(Flag.DISCOVERY_FALLBACK, Flag.LOGGER, Flag.PEER_AUTO_TLS, Flag.PEER_SECRET_FILE);
 
     @Test
     void everySupportedFlagChangesTheConfiguration() throws Exception {
@@ -414,6 +415,9 @@ class ServerConfigTest {
             }
         }
         assertThat(config("--peer-auto-tls")).isNotEqualTo(config());
+        assertThat(config("--peer-secret-file=s")).isNotEqualTo(config());
+        assertThatThrownBy(() -> config("--peer-secret-file=s", "--peer-auto-tls"))
+                .hasMessageContaining("a peer secret brings its own TLS");
     }
 
     private static String another(Flag flag) {

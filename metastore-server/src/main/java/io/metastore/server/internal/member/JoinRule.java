@@ -64,8 +64,8 @@ record JoinRule(
         }
         boolean needsNoProof = verified || (open && earlier.isEmpty());
         if (!needsNoProof && earlier.isEmpty() && !inFlags.test(joiner)) {
-            return new Refuse("clients need a login or a certificate, so a new name needs a verified peer certificate"
-                    + " (--peer-trusted-ca-file); otherwise add it with etcdctl member add");
+            return new Refuse("clients need a login or a certificate, so a new name needs --peer-secret-file or a"
+                    + " verified peer certificate; otherwise add it with etcdctl member add");
         }
         if (!needsNoProof && !waitsAtItsUrl.test(joiner)) {
             return new Refuse("the leader does not find this server at its peer URLs " + joiner.peerUrls());

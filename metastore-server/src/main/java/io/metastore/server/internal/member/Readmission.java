@@ -1,5 +1,6 @@
 package io.metastore.server.internal.member;
 
+import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.value.UrlEquivalence;
 import io.metastore.server.data.StartException;
@@ -15,6 +16,7 @@ import java.net.URI;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +35,11 @@ public final class Readmission {
      * Sets the member's files aside if its cluster has replaced it with a member at this server's URLs that has not started.
      * Call it only if the member was removed or reset: the list of a lagging peer alone does not prove a removal. Blocks.
      *
+     * @param secrets the host application's, if it has set any
      * @return whether the data directory is now empty
      */
-    public static boolean setAsideIfAddedAgain(ServerConfig config) throws InterruptedException {
+    public static boolean setAsideIfAddedAgain(ServerConfig config, @Nullable PeerSecrets secrets)
+            throws InterruptedException {
         try (DataDirectory data = DataDirectory.open(config.dataDir())) {
             if (!data.isFounded()) {
                 return false;
@@ -45,7 +49,8 @@ public final class Readmission {
             config.initialCluster().peerUrlsByName().values().forEach(peers::addAll);
             PeerUrlFile.in(config.dataDir(), identity).peers().forEach(peer -> peers.addAll(PeerUrls.of(peer)));
             peers.removeAll(config.advertisePeerUrls());
-            PeerDialer dialer = new PeerDialer(PeerClientTls.load(config.peers().tls()));
+            PeerDialer dialer =
+                    new PeerDialer(PeerClientTls.load(config.peers().tls()), SecretKeeper.load(config, secrets, data));
             if (PeerDiscovery.askAllRunning(dialer, List.copyOf(peers)).values().stream()
                     .map(PeerResponses::read)
                     .noneMatch(cluster -> awaitsSuccessor(cluster, identity, config.advertisePeerUrls()))) {

@@ -188,7 +188,7 @@ abstract class VolumeScenario {
 
         MembersResponse poll(MembersRequest request) throws Exception {
             return Eventually.answer(LocalCluster.BOUND, () -> PeerDiscovery.askAll(
-                            new PeerDialer(PeerClientTls.load(TlsConfig.NONE)),
+                            new PeerDialer(PeerClientTls.load(TlsConfig.NONE), null),
                             List.of(URI.create(peerUrl)),
                             request,
                             LocalCluster.BOUND,

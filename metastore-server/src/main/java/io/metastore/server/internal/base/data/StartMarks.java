@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The files {@code member/new}, {@code member/imported} and {@code member/forced}, which tell a start what earlier
+ * The files {@code member/new}, {@code member/imported}, {@code member/forced} and {@code member/secret-required}, which tell a start what earlier
  * starts have done. {@link StopMark} has the files that forbid a start.
  */
 public final class StartMarks {
@@ -56,6 +56,28 @@ public final class StartMarks {
     /** Whether the member was imported from etcd and has not served since. */
     public boolean isNewlyImported() {
         return isNew() && Files.exists(member.resolve("imported"));
+    }
+
+    /** Whether the member has stopped allowing plaintext peers beside those with the peer secret. */
+    public boolean requiresSecret() {
+        return Files.exists(secretFile());
+    }
+
+    /** Durably sets the result of {@link #requiresSecret}. */
+    public void noteRequiresSecret(boolean required) throws IOException {
+        if (required == requiresSecret()) {
+            return;
+        }
+        if (required) {
+            Files.createFile(secretFile());
+        } else {
+            Files.delete(secretFile());
+        }
+        Fsync.force(member);
+    }
+
+    private Path secretFile() {
+        return member.resolve("secret-required");
     }
 
     private Path newFile() {

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.member.startup;
 
+import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.raft.FatalHandler;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param meters the host application's registry, if it has set one
  * @param openTelemetry the host application's {@code OpenTelemetry}, if it has set one; that type may be absent
  * @param backup the snapshot file from which a new cluster starts, if any
+ * @param peerSecrets the host application's, if it has set any
  */
 public record HostHooks(
         FatalHandler fatal,
@@ -21,9 +23,10 @@ public record HostHooks(
         InjectedFaults faults,
         @Nullable MeterRegistry meters,
         @Nullable Object openTelemetry,
-        @Nullable Path backup) {
+        @Nullable Path backup,
+        @Nullable PeerSecrets peerSecrets) {
 
     HostHooks withOnRemoved(Runnable other) {
-        return new HostHooks(fatal, other, closing, faults, meters, openTelemetry, backup);
+        return new HostHooks(fatal, other, closing, faults, meters, openTelemetry, backup, peerSecrets);
     }
 }

@@ -10,6 +10,7 @@ import io.metastore.server.internal.features.backup.continuous.EarlierBackup;
 import io.metastore.server.internal.features.etcdimport.EtcdImport;
 import io.metastore.server.internal.member.BootstrapDriver;
 import io.metastore.server.internal.member.PollLoop;
+import io.metastore.server.internal.member.SecretKeeper;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.tls.PeerClientTls;
 import java.io.IOException;
@@ -78,7 +79,9 @@ final class Locked {
         if (driver.startsAlone()) {
             listeners.clients().listen(); // its clients have no other member to try, and would back off
         }
-        PeerDialer dialer = new PeerDialer(PeerClientTls.load(config.peers().tls()));
+        PeerDialer dialer = new PeerDialer(
+                PeerClientTls.load(config.peers().tls()),
+                SecretKeeper.load(config, context.host().peerSecrets(), driver.data()));
         WaitingProbes probes = closer.register(new WaitingProbes());
         closer.register(threads);
         if (!driver.resumes()) {

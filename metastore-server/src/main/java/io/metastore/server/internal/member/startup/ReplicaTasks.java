@@ -2,11 +2,14 @@ package io.metastore.server.internal.member.startup;
 
 import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.server.internal.base.data.SpaceGuard;
+import io.metastore.server.internal.base.data.StartMarks;
 import io.metastore.server.internal.base.memory.HeapSizer;
 import io.metastore.server.internal.member.HistoryDriver;
 import io.metastore.server.internal.member.MemberRemovalMonitor;
 import io.metastore.server.internal.member.RunningDriver;
+import io.metastore.server.internal.member.SecretKeeper;
 import io.metastore.server.internal.net.peer.PeerDialer;
+import io.metastore.server.internal.net.tls.SecretTls;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.MemberListFlusher;
 import io.metastore.storage.state.StateMachine;
@@ -27,6 +30,8 @@ final class ReplicaTasks {
     private final StateMachine state;
     private final RunningDriver exits;
     private final PeerDialer dialer;
+    private final StartContext context;
+    private final StartMarks marks;
     private final SpaceGuard stateDisk;
     private final MemberListFlusher members;
 
@@ -35,6 +40,8 @@ final class ReplicaTasks {
         this.threads = identified.context().threads();
         this.state = identified.opened().state();
         this.exits = identified.exits();
+        this.context = identified.context();
+        this.marks = identified.opened().data().marks();
         this.dialer = identified.opened().locked().dialer();
         this.stateDisk = SpaceGuard.of(identified.context().config().dataDir());
         this.members =
@@ -50,6 +57,15 @@ final class ReplicaTasks {
         threads.repeat(RunningDriver.INTERVAL, () -> exits.tick(exitWorker));
         GuardedWorker identityWorker = threads.worker("history");
         threads.repeat(HistoryDriver.INTERVAL, () -> exits.history().tick(replica, identityWorker));
+        SecretTls secret = dialer.secret();
+        if (secret != null) {
+            SecretKeeper keeper = new SecretKeeper(context.config(), secret, dialer, marks, replica);
+            GuardedWorker secretWorker = threads.worker("peer-secret");
+            threads.repeat(
+                    SecretKeeper.INTERVAL,
+                    () -> secretWorker.offer(
+                            () -> keeper.tick(context.caughtUp().isDone())));
+        }
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(() -> replica.applier().hasWorkedFor(LONG_APPLY), this::flushWriteBuffers)
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));

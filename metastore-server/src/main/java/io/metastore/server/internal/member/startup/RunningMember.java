@@ -47,7 +47,7 @@ public final class RunningMember implements AutoCloseable {
             try {
                 replaced = (removal.isDone() || DataDirectory.isReset(config.dataDir()))
                         && !host.closing().isDone()
-                        && Readmission.setAsideIfAddedAgain(config);
+                        && Readmission.setAsideIfAddedAgain(config, host.peerSecrets());
             } catch (InterruptedException interrupted) {
                 Thread.currentThread().interrupt();
             }

@@ -37,6 +37,9 @@ record Frame(byte type, long id, String method, byte[] body) {
     /** A bit in the ID of the listener's HELLO, which release 29b517be lacks: it takes part in the {@link KeyExchange}. */
     static final long CHECKS_KEY = 2;
 
+    /** A bit in the ID of the dialer's first frame. A listener that has a peer secret too refuses plaintext, and the dialer uses TLS. */
+    static final long HAS_SECRET = 4;
+
     /** Requests the member list in place of a handshake. The body is a {@code MembersRequest}. */
     static final byte MEMBERS = 2;
 

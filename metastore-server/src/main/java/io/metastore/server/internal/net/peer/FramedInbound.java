@@ -86,6 +86,9 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
             } else {
                 stream.request(frame.id(), frame.method(), frame.body());
             }
+        } else if (stream == null
+                && listener.demandsSecret(verified, (frame.id() & Frame.HAS_SECRET) != 0, channel.remoteAddress())) {
+            close(Handshake.NEEDS_SECRET);
         } else if (stream == null && frame.type() == Frame.HELLO) {
             offeredFeatures = frame.id();
             stream = listener.admit(PeerHeaders.read(frame.body()), verified, this);

@@ -33,11 +33,15 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
             "the peer URL does not serve the peer protocol; it may belong to an HTTP/1.1 proxy or to etcd."
                     + " A proxy between members must forward TCP or HTTP/2 (gRPC)");
 
+    private static final Status NO_SECRET = Status.UNAVAILABLE.withDescription(
+            "the peer has closed the connection during the TLS handshake; it is stopping, or has no peer secret");
+
     private final PeerLoop loop;
     private final int maxMessageBytes;
     private final Frame first;
     private final Events events;
     private volatile @Nullable FrameWriter writer;
+    private volatile boolean usesSecret;
 
     // Confined to the event loop.
     private final FrameReader reader = new FrameReader();
@@ -54,8 +58,9 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
         this.events = events;
     }
 
-    FramedStream dial(PeerDialer dialer, URI url) {
-        dialer.connect(url, loop, this::connected, this::fail);
+    FramedStream dial(PeerDialer dialer, URI url, PeerDialer.Protocol protocol) {
+        usesSecret = protocol == PeerDialer.Protocol.SECRET;
+        dialer.connect(url, protocol, loop, this::connected, this::fail);
         return this;
     }
 
@@ -165,7 +170,8 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
                 && !(cause instanceof SSLException
                         || cause instanceof UnknownHostException
                         || cause instanceof ConnectTimeoutException);
-        end(Status.UNAVAILABLE.withCause(cause), refused);
+        boolean closedInHandshake = usesSecret && refused && channel != null;
+        end(closedInHandshake ? NO_SECRET : Status.UNAVAILABLE.withCause(cause), refused);
     }
 
     private void end(Status status, boolean refused) {

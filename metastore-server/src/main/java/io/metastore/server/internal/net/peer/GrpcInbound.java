@@ -1,6 +1,7 @@
 package io.metastore.server.internal.net.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -32,7 +33,11 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
         return ServerServiceDefinition.builder(PeerGrpc.getServiceDescriptor())
                 .addMethod(PeerGrpc.getConnectMethod(), (call, headers) -> {
                     GrpcInbound inbound = new GrpcInbound(call, listener);
-                    inbound.stream = listener.admit(PeerHeaders.read(headers), isVerified(call), inbound);
+                    if (lacksSecret(listener, call)) {
+                        inbound.close(Handshake.NEEDS_SECRET);
+                    } else {
+                        inbound.stream = listener.admit(PeerHeaders.read(headers), isVerified(call), inbound);
+                    }
                     return inbound;
                 })
                 .addMethod(PeerGrpc.getMembersMethod(), (call, headers) -> members(listener, call, headers))
@@ -41,6 +46,10 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
 
     private static ServerCall.Listener<MembersRequest> members(
             PeerListener listener, ServerCall<MembersRequest, MembersResponse> call, Metadata headers) {
+        if (lacksSecret(listener, call)) {
+            call.close(Handshake.NEEDS_SECRET, new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
         boolean verified = isVerified(call);
         return ServerCalls.<MembersRequest, MembersResponse>asyncUnaryCall((request, response) -> {
                     var unused = listener.members(request, verified).thenAccept(members -> {
@@ -49,6 +58,11 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
                     });
                 })
                 .startCall(call, headers);
+    }
+
+    private static boolean lacksSecret(PeerListener listener, ServerCall<?, ?> call) {
+        return listener.demandsSecret(
+                isVerified(call), false, call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     }
 
     private static boolean isVerified(ServerCall<?, ?> call) {

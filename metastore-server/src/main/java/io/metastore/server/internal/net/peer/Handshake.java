@@ -39,6 +39,9 @@ public class Handshake {
     static final Status NO_PROOF = Status.UNAVAILABLE.withDescription(
             "the caller sends no cluster key; this member accepts that only once it has reached release 29b517be at the caller's peer URL");
 
+    static final Status NEEDS_SECRET = Status.UNAUTHENTICATED.withDescription(
+            "the cluster has a peer secret, and the caller has none; give it the same --peer-secret-file");
+
     /** The reasons for a closed connection that a caller acts on. */
     public enum Kind {
         REMOVED,

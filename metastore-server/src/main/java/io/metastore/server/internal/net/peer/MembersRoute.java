@@ -30,6 +30,7 @@ import io.netty.util.AsciiString;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -57,7 +58,10 @@ final class MembersRoute implements ProtocolDetector.Http {
 
     private final ClusterView cluster;
 
-    MembersRoute(ClusterView cluster) {
+    private final BooleanSupplier requiresSecret;
+
+    MembersRoute(ClusterView cluster, BooleanSupplier requiresSecret) {
+        this.requiresSecret = requiresSecret;
         this.cluster = cluster;
     }
 
@@ -71,6 +75,9 @@ final class MembersRoute implements ProtocolDetector.Http {
             return new Response(
                     HttpResponseStatus.FORBIDDEN,
                     "the peer port serves no request with a browser's Origin or Accept-Language");
+        }
+        if (requiresSecret.getAsBoolean()) {
+            return new Response(HttpResponseStatus.FORBIDDEN, "the cluster has a peer secret; use etcdctl member list");
         }
         if (cluster.isAlone()) {
             return new Response(HttpResponseStatus.FORBIDDEN, String.valueOf(Handshake.NO_MEMBER.getDescription()));

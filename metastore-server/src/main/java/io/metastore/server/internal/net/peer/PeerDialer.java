@@ -1,9 +1,11 @@
 package io.metastore.server.internal.net.peer;
 
+import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.internal.remote.HostLookup;
 import io.metastore.server.config.value.HostPort;
 import io.metastore.server.internal.net.tls.PeerClientTls;
+import io.metastore.server.internal.net.tls.SecretTls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslHandler;
@@ -18,32 +20,80 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens channels to peers: TLS for https URLs, otherwise plaintext. Each channel uses the certificates current at its
- * creation and verifies the peer's against the URL's host.
+ * Opens channels to peers: TLS for https URLs, otherwise plaintext or the TLS of a peer secret. Each channel uses the
+ * certificates current at its creation.
  */
 public final class PeerDialer {
+    /** The form of a connection. */
+    enum Protocol {
+        FRAMED,
+        GRPC,
+        /** Frames inside the TLS of the peer secret. */
+        SECRET
+    }
+
     private final PeerClientTls tls;
 
-    public PeerDialer(PeerClientTls tls) {
+    private final @Nullable SecretTls secret;
+
+    /** @param secret null without a peer secret */
+    public PeerDialer(PeerClientTls tls, @Nullable SecretTls secret) {
         this.tls = tls;
+        this.secret = secret;
+    }
+
+    public @Nullable SecretTls secret() {
+        return secret;
+    }
+
+    /** Whether this member neither accepts nor opens connections without the peer secret. */
+    public boolean requiresSecret() {
+        return secret != null && secret.isRequired();
+    }
+
+    /** The first choice for a connection. */
+    Protocol protocol() {
+        return requiresSecret() ? Protocol.SECRET : Protocol.FRAMED;
+    }
+
+    /** The protocol that a peer has asked for by closing a connection; null if there is none to try. */
+    @Nullable
+    Protocol fallback(Protocol tried, Status closed) {
+        if (tried != Protocol.FRAMED) {
+            return null;
+        }
+        if (closed.equals(FramedStream.NEEDS_GRPC)) {
+            return Protocol.GRPC;
+        }
+        return secret != null && closed.getCode() == Handshake.NEEDS_SECRET.getCode() ? Protocol.SECRET : null;
+    }
+
+    /** The bits for the ID of a connection's first frame. */
+    long features() {
+        return Frame.CHECKED_HEADERS | (secret == null ? 0 : Frame.HAS_SECRET);
     }
 
     /** Connects to the first of the host's addresses that accepts. One of the callbacks runs, on the event loop. */
-    void connect(URI url, PeerLoop loop, Consumer<Channel> connected, Consumer<Throwable> failed) {
+    void connect(URI url, Protocol protocol, PeerLoop loop, Consumer<Channel> connected, Consumer<Throwable> failed) {
         loop.dialing().execute(() -> {
             try {
                 HostPort target = HostPort.of(url).orElseThrow();
                 List<InetAddress> addresses = List.of(InetAddress.getAllByName(target.host()));
-                SslHandler handler = "https".equals(url.getScheme())
-                        ? tls.newHandler(PeerLoop.BUFFERS, target.host(), target.port())
-                        : null;
+                SecretTls shared = protocol == Protocol.SECRET ? secret : null;
+                SslHandler handler = shared != null
+                        ? shared.newClientHandler(PeerLoop.BUFFERS)
+                        : "https".equals(url.getScheme())
+                                ? tls.newHandler(PeerLoop.BUFFERS, target.host(), target.port())
+                                : null;
                 loop.execute(new Attempt(
                         target,
                         addresses.iterator(),
                         handler,
                         loop,
                         channel -> {
-                            if (handler != null) {
+                            if (handler != null && shared != null) {
+                                shared.secure(channel, handler);
+                            } else if (handler != null) {
                                 tls.secure(channel, handler);
                             }
                             connected.accept(channel);

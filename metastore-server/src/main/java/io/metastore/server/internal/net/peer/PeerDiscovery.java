@@ -8,6 +8,7 @@ import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.peer.PeerGrpc;
 import io.metastore.server.config.value.HostPort;
+import io.metastore.server.internal.net.peer.PeerDialer.Protocol;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -114,20 +115,23 @@ public final class PeerDiscovery {
             throws InterruptedException {
         if (!greetings.isEmpty()) {
             var unused = concurrently(List.copyOf(greetings.keySet()), url -> {
-                greet(dialer, url, Objects.requireNonNull(greetings.get(url)), timeout);
+                greet(dialer, url, dialer.protocol(), Objects.requireNonNull(greetings.get(url)), timeout);
                 return Optional.empty();
             });
         }
     }
 
-    private static void greet(PeerDialer dialer, URI url, PeerHeaders headers, Duration timeout) {
+    private static void greet(PeerDialer dialer, URI url, Protocol protocol, PeerHeaders headers, Duration timeout) {
         try (PeerLoop loop = new PeerLoop("metastore-discovery-")) {
             Response response = new Response();
-            Frame hello = Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS, headers.toBytes());
-            new FramedStream(loop, MAX_RESPONSE_BYTES, hello, response).dial(dialer, url);
+            Frame hello = Frame.of(Frame.HELLO, dialer.features(), headers.toBytes());
+            new FramedStream(loop, MAX_RESPONSE_BYTES, hello, response).dial(dialer, url, protocol);
             var unused = response.body.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException refused) {
             LOG.debug("greeted a waiting server url={}", url, refused);
+            if (dialer.fallback(protocol, Status.fromThrowable(refused)) == Protocol.SECRET) {
+                greet(dialer, url, Protocol.SECRET, headers, timeout);
+            }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -196,8 +200,13 @@ public final class PeerDiscovery {
     private static Optional<MembersResponse> query(
             PeerDialer dialer, URI url, MembersRequest request, Duration timeout, Consumer<String> failures) {
         try {
-            return Optional.of(
-                    fetch(dialer, url, request, timeout, "https".equals(url.getScheme()) ? TLS_ATTEMPTS : 1));
+            return Optional.of(fetch(
+                    dialer,
+                    url,
+                    dialer.protocol(),
+                    request,
+                    timeout,
+                    "https".equals(url.getScheme()) ? TLS_ATTEMPTS : 1));
         } catch (StatusRuntimeException | ExecutionException | TimeoutException | IOException failure) {
             LOG.debug("cannot fetch the member list url={}", url, failure);
             failures.accept(describe(url, failure));
@@ -216,32 +225,40 @@ public final class PeerDiscovery {
         if (causes.stream().anyMatch(SSLException.class::isInstance)) {
             return "TLS handshake with " + url + " failed: " + reason;
         }
-        boolean connected = causes.stream()
-                .noneMatch(cause -> cause instanceof ConnectException
-                        || cause instanceof NoRouteToHostException
-                        || cause instanceof UnknownHostException);
+        boolean unexplained = Status.fromThrowable(failure).getCause() != null
+                && causes.stream()
+                        .noneMatch(cause -> cause instanceof ConnectException
+                                || cause instanceof NoRouteToHostException
+                                || cause instanceof UnknownHostException);
         // A peer checks a certificate's names after the handshake, and then closes the connection without an alert.
         String hint = "https".equals(url.getScheme())
                 ? " (the peer may have rejected this member's TLS certificate; see its log)"
                 : " (the peer may require TLS)";
-        return url + ": " + reason + (connected ? hint : "");
+        return url + ": " + reason + (unexplained ? hint : "");
     }
 
     private static MembersResponse fetch(
-            PeerDialer dialer, URI url, MembersRequest request, Duration timeout, int attempts)
+            PeerDialer dialer, URI url, Protocol protocol, MembersRequest request, Duration timeout, int attempts)
             throws ExecutionException, InterruptedException, TimeoutException, IOException {
         try (PeerLoop loop = new PeerLoop("metastore-discovery-")) {
             Response response = new Response();
-            new FramedStream(loop, MAX_RESPONSE_BYTES, Frame.of(Frame.MEMBERS, 0, request.toByteArray()), response)
-                    .dial(dialer, url);
+            new FramedStream(
+                            loop,
+                            MAX_RESPONSE_BYTES,
+                            Frame.of(Frame.MEMBERS, dialer.features(), request.toByteArray()),
+                            response)
+                    .dial(dialer, url, protocol);
             return MembersResponse.parseFrom(response.body.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (ExecutionException failure) {
-            if (Status.fromThrowable(failure).equals(FramedStream.NEEDS_GRPC)) {
-                return fetchByGrpc(dialer, url, request, timeout);
+            Protocol fallback = dialer.fallback(protocol, Status.fromThrowable(failure));
+            if (fallback != null) {
+                return fallback == Protocol.GRPC
+                        ? fetchByGrpc(dialer, url, request, timeout)
+                        : fetch(dialer, url, fallback, request, timeout, attempts);
             }
             Throwable cause = Status.fromThrowable(failure).getCause();
             if (attempts > 1 && !(cause instanceof ConnectException || cause instanceof UnknownHostException)) {
-                return fetch(dialer, url, request, timeout, attempts - 1);
+                return fetch(dialer, url, protocol, request, timeout, attempts - 1);
             }
             throw failure;
         }

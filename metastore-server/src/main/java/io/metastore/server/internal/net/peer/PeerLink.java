@@ -2,10 +2,12 @@ package io.metastore.server.internal.net.peer;
 
 import io.grpc.Status;
 import io.metastore.raft.PeerTransport;
+import io.metastore.server.internal.net.peer.PeerDialer.Protocol;
 import java.net.ConnectException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -42,8 +44,10 @@ final class PeerLink implements AutoCloseable {
     interface Owner {
         List<URI> addressesOf(long member);
 
-        /** Starts connecting, with gRPC or the framed protocol. */
-        PeerStream open(long member, URI url, boolean grpc, PeerLoop loop, PeerStream.Events events);
+        PeerDialer dialer();
+
+        /** Starts connecting. */
+        PeerStream open(long member, URI url, Protocol protocol, PeerLoop loop, PeerStream.Events events);
 
         String nameOf(long member);
 
@@ -107,6 +111,11 @@ final class PeerLink implements AutoCloseable {
     /** Whether the connected server runs release 29b517be, which has no cluster key. */
     boolean isKeyless() {
         return keyless;
+    }
+
+    /** Whether the link is up, inside the TLS of the peer secret. */
+    synchronized boolean usesSecret() {
+        return up && connections.get(0).protocol == Protocol.SECRET;
     }
 
     /** When the link came up; null if it is down. */
@@ -221,7 +230,8 @@ final class PeerLink implements AutoCloseable {
         List<URI> urls = owner.addressesOf(member);
         if (!urls.isEmpty()) {
             sinceNanos = System.nanoTime();
-            connections = List.of(new Connection(urls.get(attempts++ % urls.size()), false));
+            connections = List.of(new Connection(
+                    urls.get(attempts++ % urls.size()), owner.dialer().protocol()));
         }
     }
 
@@ -286,12 +296,12 @@ final class PeerLink implements AutoCloseable {
         refused = false;
         keyless = !checksKey;
         if (connections.size() == 1) {
-            connections = List.of(connection, new Connection(connection.url, connection.grpc));
+            connections = List.of(connection, new Connection(connection.url, connection.protocol));
             return;
         }
         attempts = 0;
         connectDoublings = 0;
-        log.connected(connection.url, connection.grpc ? "grpc" : "framed");
+        log.connected(connection.url, connection.protocol.name().toLowerCase(Locale.ROOT));
         up = true;
         traffic.connected();
         notifyAll();
@@ -302,8 +312,9 @@ final class PeerLink implements AutoCloseable {
         if (!connections.contains(connection)) {
             return;
         }
-        if (status.equals(FramedStream.NEEDS_GRPC) && connections.size() == 1) {
-            connections = List.of(new Connection(connection.url, true));
+        Protocol fallback = owner.dialer().fallback(connection.protocol, status);
+        if (fallback != null && connections.size() == 1) {
+            connections = List.of(new Connection(connection.url, fallback));
             sinceNanos = System.nanoTime();
             return;
         }
@@ -316,18 +327,20 @@ final class PeerLink implements AutoCloseable {
 
     private final class Connection implements PeerStream.Events {
         private final URI url;
-        private final boolean grpc;
+        private final Protocol protocol;
         private final Liveness liveness = new Liveness();
         private final PendingCalls calls;
 
-        Connection(URI url, boolean grpc) {
+        Connection(URI url, Protocol protocol) {
             this.url = url;
-            this.grpc = grpc;
-            this.calls = new PendingCalls(owner.open(member, url, grpc, loop, this));
+            this.protocol = protocol;
+            this.calls = new PendingCalls(owner.open(member, url, protocol, loop, this));
         }
 
         long sendingNanos() {
-            return grpc ? Math.min(MAX_SENDING_NANOS, calls.heldBytes() * SECOND / SLOW_LINK_BYTES_PER_SECOND) : 0;
+            return protocol == Protocol.GRPC
+                    ? Math.min(MAX_SENDING_NANOS, calls.heldBytes() * SECOND / SLOW_LINK_BYTES_PER_SECOND)
+                    : 0;
         }
 
         @Override

@@ -66,12 +66,14 @@ final class PeerListener implements AutoCloseable {
     }
 
     /** One stream of a member; the calls of a stream come in order. */
-    record Caller(long member, String connection) {}
+    record Caller(long member, String connection, boolean verified) {}
 
     private final Handshake handshake;
     private final long maxUnansweredBytes;
     private final ClusterView cluster;
     private final Target target;
+    private final PeerDialer dialer;
+    private final RejectedConnections rejected;
     private final HistoryGate histories;
     private final Map<InboundStream.Wire, Caller> streams = new ConcurrentHashMap<>();
     /** All framed connections, which gRPC's shutdown does not close. */
@@ -82,7 +84,15 @@ final class PeerListener implements AutoCloseable {
     private final List<Server> servers = new ArrayList<>();
 
     PeerListener(
-            Handshake handshake, long maxUnansweredBytes, ClusterView cluster, HistoryGate histories, Target target) {
+            Handshake handshake,
+            long maxUnansweredBytes,
+            ClusterView cluster,
+            HistoryGate histories,
+            PeerDialer dialer,
+            Target target) {
+        this.dialer = dialer;
+        this.rejected = new RejectedConnections(
+                "peer", dialer.secret() == null ? TrustRemedy::forInbound : TrustRemedy::forInboundWithSecret);
         this.handshake = handshake;
         this.maxUnansweredBytes = maxUnansweredBytes;
         this.cluster = cluster;
@@ -97,13 +107,12 @@ final class PeerListener implements AutoCloseable {
      */
     void listen(List<Listener> listeners, @Nullable ServerTls tls, PeerLoop loop, int maxMessageBytes)
             throws IOException {
-        RejectedConnections rejected = new RejectedConnections("peer", TrustRemedy::forInbound);
-        MembersRoute members = new MembersRoute(cluster);
+        MembersRoute members = new MembersRoute(cluster, dialer::requiresSecret);
         ConnectionLimit limit = new ConnectionLimit(FileDescriptorQuota.PEERS.connections());
         try {
             for (Listener listener : listeners) {
-                ProtocolDetector.Offer offer =
-                        new ProtocolDetector.Offer(listener.plain(), listener.tls() ? tls : null, members, rejected);
+                ProtocolDetector.Offer offer = new ProtocolDetector.Offer(
+                        listener.plain(), listener.tls() ? tls : dialer.secret(), members, rejected);
                 PeerNegotiation negotiation = new PeerNegotiation(offer, members, (channel, verified, timeout) -> {
                     framed.add(channel);
                     return new FramedInbound(channel, verified, this, loop, maxMessageBytes, timeout);
@@ -145,6 +154,18 @@ final class PeerListener implements AutoCloseable {
                 .toList();
     }
 
+    /** Whether to refuse a plaintext caller. One that has a secret then dials again with TLS. */
+    boolean demandsSecret(boolean verified, boolean callerHasSecret, @Nullable SocketAddress caller) {
+        if (verified || dialer.secret() == null) {
+            return false;
+        }
+        if (!callerHasSecret && dialer.requiresSecret()) {
+            rejected.rejected(caller, PeerStateLog.causeOf(Handshake.NEEDS_SECRET));
+            return true;
+        }
+        return callerHasSecret;
+    }
+
     CompletableFuture<MembersResponse> members(MembersRequest request, boolean verified) {
         return cluster.answer(request, verified);
     }
@@ -165,7 +186,9 @@ final class PeerListener implements AutoCloseable {
             return null;
         }
         Caller caller = new Caller(
-                headers.from(), String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()));
+                headers.from(),
+                String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()),
+                verified);
         lastRefusals.remove(headers.from());
         histories.connected(headers.from(), headers.history());
         streams.put(wire, caller);
@@ -188,6 +211,8 @@ final class PeerListener implements AutoCloseable {
         streams.forEach((wire, caller) -> {
             if (handshake.isStranger(caller.member())) {
                 wire.close(Handshake.NO_MEMBER); // it connected while this member had peers
+            } else if (!caller.verified() && dialer.requiresSecret()) {
+                wire.close(Handshake.NEEDS_SECRET);
             } else {
                 wire.tick();
             }

@@ -1,9 +1,10 @@
 package io.metastore.server.internal.net.peer;
 
 import io.grpc.Attributes;
+import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
-import io.metastore.server.internal.net.tls.ServerTls;
+import io.metastore.server.internal.net.tls.InboundTls;
 import io.metastore.server.internal.net.transport.ProtocolDetector;
 import io.metastore.server.internal.net.transport.ServingFailures;
 import io.netty.buffer.ByteBuf;
@@ -44,7 +45,7 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-        ServerTls tls = offer.tls();
+        InboundTls tls = offer.tls();
         boolean verifies = tls != null && tls.verifiesClients();
         return new ProtocolDetector(offer, (context, session, certifiedName) -> context.pipeline()
                 .replace(context.name(), null, new Router(context.channel(), grpc, verifies && session != null)));
@@ -88,7 +89,13 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
                 members.install(grpc);
                 context.pipeline().replace(this, null, grpc);
                 grpc.handleProtocolNegotiationCompleted(
-                        Attributes.newBuilder().set(VERIFIED, verified).build(), null);
+                        Attributes.newBuilder()
+                                .set(VERIFIED, verified)
+                                .set(
+                                        Grpc.TRANSPORT_ATTR_REMOTE_ADDR,
+                                        context.channel().remoteAddress())
+                                .build(),
+                        null);
                 context.fireChannelRead(
                         Unpooled.wrappedBuffer(Unpooled.copiedBuffer(Preface.OFFER, 0, matched), input));
             } else {

@@ -3,6 +3,7 @@ package io.metastore.server.internal.net.peer;
 import io.grpc.Status;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
+import io.metastore.server.internal.net.peer.PeerDialer.Protocol;
 import io.metastore.server.internal.net.tls.ServerTls;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -94,7 +95,12 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         handlers.put(HistoryGate.ANNOUNCE, this::announced);
         this.handshake = new Handshake(settings.clusterId(), settings.memberId(), settings.advertised(), cluster);
         this.listener = new PeerListener(
-                handshake, 2 * PendingCalls.MAX_BYTES + settings.maxMessageBytes(), cluster, histories, new Inbound());
+                handshake,
+                2 * PendingCalls.MAX_BYTES + settings.maxMessageBytes(),
+                cluster,
+                histories,
+                settings.dialer(),
+                new Inbound());
     }
 
     /**
@@ -189,6 +195,12 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         PeerLink link = links.get(member);
         Long since = link == null ? null : link.upSinceNanos();
         return since == null ? null : Duration.ofNanos(System.nanoTime() - since);
+    }
+
+    /** Whether the connection to a peer is up, inside the TLS of the peer secret. */
+    public boolean usesSecret(long member) {
+        PeerLink link = links.get(member);
+        return link != null && link.usesSecret();
     }
 
     /** Whether a peer has an outbound but no inbound connection. */
@@ -491,18 +503,24 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         }
 
         @Override
-        public PeerStream open(long member, URI url, boolean grpc, PeerLoop loop, PeerStream.Events events) {
+        public PeerDialer dialer() {
+            return settings.dialer();
+        }
+
+        @Override
+        public PeerStream open(long member, URI url, Protocol protocol, PeerLoop loop, PeerStream.Events events) {
             PeerHeaders headers = settings.keys()
                     .sign(
                             handshake.headersTo(member, url),
                             addresses.listed(member).contains(url),
-                            "https".equals(url.getScheme()));
-            if (grpc) {
+                            protocol == Protocol.SECRET || "https".equals(url.getScheme()));
+            if (protocol == Protocol.GRPC) {
                 return new GrpcStream(settings.dialer().channelTo(url), loop, settings.maxMessageBytes(), events)
                         .start(headers);
             }
-            Frame hello = Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS, headers.toBytes());
-            return new FramedStream(loop, settings.maxMessageBytes(), hello, events).dial(settings.dialer(), url);
+            Frame hello = Frame.of(Frame.HELLO, settings.dialer().features(), headers.toBytes());
+            return new FramedStream(loop, settings.maxMessageBytes(), hello, events)
+                    .dial(settings.dialer(), url, protocol);
         }
 
         @Override

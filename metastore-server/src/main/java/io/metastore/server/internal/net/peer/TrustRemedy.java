@@ -1,5 +1,6 @@
 package io.metastore.server.internal.net.peer;
 
+import io.metastore.server.internal.net.transport.ProtocolDetector;
 import java.util.regex.Pattern;
 
 /**
@@ -22,8 +23,18 @@ final class TrustRemedy {
                 : cause;
     }
 
+    /** Like {@link #forInbound}, on a member with a peer secret. */
+    static String forInboundWithSecret(String cause) {
+        return UNTRUSTED_ALERT.matcher(cause).find()
+                ? cause + "; the caller has another peer secret, or certificates instead"
+                : cause;
+    }
+
     /** For a connection that the caller has closed with an alert. Providers send the same alert for other rejections too. */
     static String forInbound(String cause) {
+        if (cause.equals(ProtocolDetector.NO_TLS)) {
+            return cause + "; if the caller has a peer secret, give this member the same --peer-secret-file";
+        }
         return UNTRUSTED_ALERT.matcher(cause).find()
                 ? cause + "; the caller has rejected this member's certificate, and logs why."
                         + " If it lacks the CA, restart that peer" + FLAGS

@@ -135,8 +135,12 @@ final class Contexts {
                 && config.cipherSuites().stream().allMatch(suite -> suite.endsWith("_CBC_SHA256"));
     }
 
+    static boolean hasBoringSsl() {
+        return !"false".equals(System.getProperty(USE_BORINGSSL)) && OpenSsl.isAvailable();
+    }
+
     private static boolean needsJdk(TlsFiles files, boolean receivesCertificates) throws CertificateException {
-        if ("false".equals(System.getProperty(USE_BORINGSSL)) || !OpenSsl.isAvailable()) {
+        if (!hasBoringSsl()) {
             return true;
         }
         if (files.certificate().length == 0) {

@@ -17,7 +17,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
-import io.netty.util.concurrent.ImmediateExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -41,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * connection, so changes apply without a restart ({@link ReloadedContext}).
  * <p>Thread-safe.
  */
-public final class ServerTls {
+public final class ServerTls implements InboundTls {
     private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
     private static final long HANDSHAKE_SECONDS = 10;
     private static final ApplicationProtocolConfig PROTOCOLS = new ApplicationProtocolConfig(
@@ -95,16 +94,7 @@ public final class ServerTls {
         return config.selfSigned().files();
     }
 
-    /**
-     * Creates the handler of a new connection from the current files.
-     *
-     * @param hello the bytes received so far, which begin the ClientHello; they are not consumed
-     */
-    public SslHandler newHandler(Channel channel, ByteBuf hello) {
-        return newHandler(channel, hello, ImmediateExecutor.INSTANCE);
-    }
-
-    /** Like {@link #newHandler(Channel, ByteBuf)}, with an executor for the costly steps of the handshake. */
+    @Override
     public SslHandler newHandler(Channel channel, ByteBuf hello, Executor tasks) {
         Loaded loaded = context.current();
         channel.attr(LOADED).set(loaded);
@@ -140,18 +130,12 @@ public final class ServerTls {
         return handler;
     }
 
-    /** Whether every client must present a trusted certificate. */
+    @Override
     public boolean verifiesClients() {
         return config.requiresClientCertificate();
     }
 
-    /**
-     * Checks the client certificate's revocation status and names after the handshake. This also
-     * covers resumed sessions, whose handshake verifies no certificate. The connection is closed if the
-     * certificate later loses its trust.
-     * @return the user that the certificate names by its common name or URI; null if there is none
-     * @throws CertificateException if the connection must be closed
-     */
+    @Override
     public @Nullable String checkClient(Channel channel, SSLSession session) throws CertificateException {
         if (!config.requiresClientCertificate()) {
             return null;
@@ -164,7 +148,7 @@ public final class ServerTls {
         return user;
     }
 
-    /** Describes the verified certificate of a client for the audit log; null if there is none. It grants no access. */
+    @Override
     public @Nullable String describeClient(SSLSession session) {
         if (!config.requiresClientCertificate()) {
             return null;
@@ -179,10 +163,7 @@ public final class ServerTls {
         }
     }
 
-    /**
-     * Checks that the client certificate matches the remote address, if so configured. Fails with a
-     * {@link CertificateException} if the connection must be closed.
-     */
+    @Override
     public CompletableFuture<Void> checkAddress(SSLSession session, SocketAddress caller) {
         if (!config.verifiesAddresses()
                 || !config.requiresClientCertificate()

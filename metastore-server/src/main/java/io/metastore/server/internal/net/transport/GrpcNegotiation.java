@@ -7,7 +7,7 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.metastore.server.internal.base.scheduler.ClientConnection;
 import io.metastore.server.internal.net.admission.HttpAdmission;
 import io.metastore.server.internal.net.admission.StreamAdmission;
-import io.metastore.server.internal.net.tls.ServerTls;
+import io.metastore.server.internal.net.tls.InboundTls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -57,7 +57,7 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
             @Nullable String certifiedName) {
         Channel channel = context.channel();
         admission.accept(channel, handler); // first, so that it sees only the frames that are routed to gRPC
-        ServerTls tls = offer.tls();
+        InboundTls tls = offer.tls();
         String certificate =
                 certifiedName != null || session == null || tls == null ? certifiedName : tls.describeClient(session);
         Attributes.Builder attributes = Attributes.newBuilder()

@@ -1,7 +1,7 @@
 package io.metastore.server.internal.net.transport;
 
 import io.metastore.server.internal.base.scheduler.Handshakes;
-import io.metastore.server.internal.net.tls.ServerTls;
+import io.metastore.server.internal.net.tls.InboundTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
+    /** The reason for rejecting a TLS handshake on a plaintext port. */
+    public static final String NO_TLS = "TLS is not served here";
+
     private static final int TLS_HANDSHAKE_RECORD = 22;
     /** An HTTP/2 client begins with "PRI * HTTP/2.0"; no HTTP/1 method begins so. */
     private static final byte[] PREFACE_START = {'P', 'R', 'I', ' '};
@@ -62,11 +65,11 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
      */
     public record Offer(
             boolean plain,
-            @Nullable ServerTls tls,
+            @Nullable InboundTls tls,
             @Nullable Http http,
             RejectedConnections rejected,
             @Nullable Handshakes handshakes) {
-        public Offer(boolean plain, @Nullable ServerTls tls, @Nullable Http http, RejectedConnections rejected) {
+        public Offer(boolean plain, @Nullable InboundTls tls, @Nullable Http http, RejectedConnections rejected) {
             this(plain, tls, http, rejected, null);
         }
     }
@@ -148,9 +151,9 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     private void secure(ChannelHandlerContext context) {
-        ServerTls tls = offer.tls();
+        InboundTls tls = offer.tls();
         if (tls == null) {
-            reject(context, "TLS is not served here");
+            reject(context, NO_TLS);
             return;
         }
         Handshakes handshakes = offer.handshakes();
@@ -196,7 +199,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             return;
         }
         SslHandler handler = context.pipeline().get(SslHandler.class);
-        ServerTls tls = offer.tls();
+        InboundTls tls = offer.tls();
         if (!completion.isSuccess() || tls == null) {
             reject(context, ConnectionErrors.describe(completion.cause()));
             return;

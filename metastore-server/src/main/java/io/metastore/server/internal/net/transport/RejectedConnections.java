@@ -2,6 +2,7 @@ package io.metastore.server.internal.net.transport;
 
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
+import java.net.SocketAddress;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
@@ -39,6 +40,15 @@ public final class RejectedConnections {
     }
 
     void rejected(Channel channel, @Nullable SslHandler handler, String reason) {
+        log(channel.remoteAddress(), handler, reason);
+    }
+
+    /** Logs a connection that is rejected after its protocol was detected. */
+    public void rejected(@Nullable SocketAddress caller, String reason) {
+        log(caller, null, reason);
+    }
+
+    private void log(@Nullable SocketAddress caller, @Nullable SslHandler handler, String reason) {
         long now = System.nanoTime();
         long next = nextNanos.get();
         if (now - next < 0 || !nextNanos.compareAndSet(next, now + PAUSE_NANOS)) {
@@ -48,7 +58,7 @@ public final class RejectedConnections {
         LOG.warn(
                 "rejected connection on {} endpoint remote-addr={} server-name={} error={} " + "suppressed={}",
                 endpoint,
-                channel.remoteAddress(),
+                caller,
                 serverName(handler),
                 explain.apply(reason),
                 suppressed.sumThenReset());

@@ -111,7 +111,7 @@ class EarlyClientsTest {
                 Flag.INITIAL_CLUSTER_STATE, state,
                 Flag.INITIAL_CLUSTER, "default=" + url(peerPort) + otherMembers)));
         FutureTask<RunningMember> starting = new FutureTask<>(() -> RunningMember.start(
-                config, new HostHooks((what, cause) -> {}, () -> {}, closing, faults, null, null, null)));
+                config, new HostHooks((what, cause) -> {}, () -> {}, closing, faults, null, null, null, null)));
         new Thread(starting, "start").start();
         return starting;
     }

@@ -192,18 +192,20 @@ class PeerConnectionsTest {
                 .build();
         URI url = relay(tls.context().getServerSocketFactory().createServerSocket())
                 .url("https");
-        dialer = new PeerDialer(PeerClientTls.load(new TlsConfig(
-                null,
-                null,
-                null,
-                ca.certificate(),
-                false,
-                null,
-                new AllowedNames(List.of(), List.of(), List.of()),
-                false,
-                List.of(),
-                List.of("TLSv1.3"),
-                false)));
+        dialer = new PeerDialer(
+                PeerClientTls.load(new TlsConfig(
+                        null,
+                        null,
+                        null,
+                        ca.certificate(),
+                        false,
+                        null,
+                        new AllowedNames(List.of(), List.of(), List.of()),
+                        false,
+                        List.of(),
+                        List.of("TLSv1.3"),
+                        false)),
+                null);
 
         assertEchoes(connect(url), 1 << 20);
         assertThat(PeerDiscovery.askUntil(dialer, List.of(url), any -> true, TIMEOUT, failure -> {}))

@@ -118,7 +118,7 @@ class PeerTlsTest {
                         List.of(url),
                         List.of(new Listener(address, listening == null, listening != null, Listener.Traffic.GRPC)),
                         listening == null ? null : ServerTls.load(listening, timer),
-                        new PeerDialer(PeerClientTls.load(calling)),
+                        new PeerDialer(PeerClientTls.load(calling), null),
                         TestDialers.sharedKey(),
                         1 << 20,
                         "test-" + id + "-",

@@ -20,7 +20,7 @@ final class TestDialers {
     /** Returns a dialer without TLS. */
     static PeerDialer plain() {
         try {
-            return new PeerDialer(PeerClientTls.load(TlsConfig.NONE));
+            return new PeerDialer(PeerClientTls.load(TlsConfig.NONE), null);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,0 +1,216 @@
+package io.metastore.server.internal.net.tls;
+
+import io.metastore.internal.tls.CredentialFiles;
+import io.metastore.internal.tls.PeerSecrets;
+import io.metastore.internal.tls.TextFiles;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.PublicKey;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Mutual TLS 1.3 between members that share a secret, for both directions. The key pair lasts as long as the process, and is never
+ * stored. Thread-safe.
+ *
+ * <p>A connection stays open while its peer has proved a current secret. A later handshake with the same public key counts for the
+ * open connections too, so a rotation closes none of them.
+ */
+public final class SecretTls implements InboundTls {
+    private static final Logger LOG = LoggerFactory.getLogger(SecretTls.class);
+
+    private record Loaded(PeerSecrets secrets, SslContext server, SslContext client) {}
+
+    private record Peer(PublicKey key, Set<String> proven) {}
+
+    /** Null unless the secrets can be read again. */
+    private final @Nullable Path file;
+
+    private final KeyPair pair;
+    private final SecretCertificates certificates = new SecretCertificates(this::secrets);
+    private final Map<Channel, Peer> connections = new ConcurrentHashMap<>();
+    private volatile Loaded loaded;
+    private volatile boolean required;
+
+    /** Guarded by this. */
+    private String loggedFailure = "";
+
+    private SecretTls(PeerSecrets secrets, @Nullable Path file) throws IOException {
+        this.file = file;
+        try {
+            this.pair = SecretCertificates.newKeyPair();
+            this.loaded = load(secrets, pair, certificates);
+        } catch (GeneralSecurityException unsupported) {
+            throw new IOException("cannot create a certificate for the peer secret: " + unsupported, unsupported);
+        }
+    }
+
+    /** Uses secrets that never change. */
+    public static SecretTls of(PeerSecrets secrets) throws IOException {
+        return new SecretTls(secrets, null);
+    }
+
+    /**
+     * Uses the secrets of a file. A pipe is read only once.
+     *
+     * @throws IOException if the file is unusable, with a message for the operator
+     */
+    public static SecretTls from(Path file) throws IOException {
+        return new SecretTls(read(file), Files.isRegularFile(file) ? file : null);
+    }
+
+    private static PeerSecrets read(Path file) throws IOException {
+        try {
+            return PeerSecrets.parse(TextFiles.decode(CredentialFiles.read(file)));
+        } catch (IOException unreadable) {
+            throw new IOException("--peer-secret-file cannot be read: " + unreadable, unreadable);
+        } catch (IllegalArgumentException invalid) {
+            throw new IOException("--peer-secret-file " + file + ": " + invalid.getMessage(), invalid);
+        }
+    }
+
+    private static Loaded load(PeerSecrets secrets, KeyPair pair, SecretCertificates trust)
+            throws GeneralSecurityException, SSLException {
+        X509Certificate own = SecretCertificates.issue(pair, secrets);
+        return new Loaded(
+                secrets,
+                build(SslContextBuilder.forServer(pair.getPrivate(), own).clientAuth(ClientAuth.REQUIRE), trust),
+                build(
+                        SslContextBuilder.forClient()
+                                .keyManager(pair.getPrivate(), own)
+                                .endpointIdentificationAlgorithm(null),
+                        trust));
+    }
+
+    private static SslContext build(SslContextBuilder builder, SecretCertificates trust) throws SSLException {
+        return builder.sslProvider(Contexts.hasBoringSsl() ? SslProvider.OPENSSL : SslProvider.JDK)
+                .protocols("TLSv1.3")
+                .trustManager(trust)
+                .build();
+    }
+
+    public PeerSecrets secrets() {
+        return loaded.secrets;
+    }
+
+    /** Whether this member neither accepts nor opens plaintext connections. */
+    public boolean isRequired() {
+        return required;
+    }
+
+    public void setRequired(boolean value) {
+        required = value;
+    }
+
+    /** Reads the file again, and closes the connections that have proved only deleted secrets. An unusable file changes nothing. */
+    public synchronized void reload() {
+        if (file == null) {
+            return;
+        }
+        try {
+            PeerSecrets secrets = read(file);
+            if (!secrets.equals(secrets())) {
+                loaded = load(secrets, pair, certificates);
+                LOG.info(
+                        "the peer secrets have changed file={} count={}",
+                        file,
+                        secrets.values().size());
+            }
+            loggedFailure = "";
+        } catch (IOException | GeneralSecurityException unusable) {
+            if (!loggedFailure.equals(unusable.toString())) {
+                loggedFailure = unusable.toString();
+                LOG.warn("keeping the previous peer secrets error={}", unusable.getMessage());
+            }
+        }
+        connections.forEach((channel, peer) -> {
+            if (Collections.disjoint(peer.proven, secrets().values())) {
+                LOG.warn("closing a connection whose peer secret was deleted remote-addr={}", channel.remoteAddress());
+                close(channel);
+            }
+        });
+    }
+
+    /** From the head of the pipeline: gRPC's handler would let the open streams finish. */
+    private static void close(Channel channel) {
+        channel.eventLoop().execute(() -> {
+            if (channel.isOpen()) {
+                var unused = channel.pipeline().firstContext().close();
+            }
+        });
+    }
+
+    /** Creates the handler of an outbound connection from the current file. It resumes no session, because it names no host. Blocks. */
+    public SslHandler newClientHandler(ByteBufAllocator allocator) {
+        reload();
+        return loaded.client.newHandler(allocator);
+    }
+
+    /** Starts the handshake of a handler from {@link #newClientHandler}. */
+    public void secure(Channel channel, SslHandler handler) {
+        handler.handshakeFuture().addListener(done -> {
+            if (done.isSuccess()) {
+                try {
+                    monitor(channel, handler.engine().getSession());
+                } catch (CertificateException deletedMeanwhile) {
+                    close(channel);
+                }
+            }
+        });
+        channel.pipeline().addFirst(handler);
+    }
+
+    @Override
+    public SslHandler newHandler(Channel channel, ByteBuf hello, Executor tasks) {
+        return loaded.server.newHandler(channel.alloc(), tasks);
+    }
+
+    @Override
+    public boolean verifiesClients() {
+        return true;
+    }
+
+    @Override
+    public @Nullable String checkClient(Channel channel, SSLSession session) throws CertificateException {
+        monitor(channel, session);
+        return null;
+    }
+
+    private void monitor(Channel channel, SSLSession session) throws CertificateException {
+        X509Certificate leaf = ClientCertificates.chainOf(session)[0];
+        PublicKey key = leaf.getPublicKey();
+        Set<String> proven = new HashSet<>(certificates.verify(leaf));
+        synchronized (connections) {
+            connections.values().stream()
+                    .filter(peer -> peer.key.equals(key))
+                    .forEach(peer -> proven.addAll(peer.proven));
+            proven.retainAll(secrets().values());
+            Peer updated = new Peer(key, proven);
+            connections.replaceAll((open, peer) -> peer.key.equals(key) ? updated : peer);
+            connections.put(channel, updated);
+        }
+        channel.closeFuture().addListener(closed -> connections.remove(channel));
+    }
+}

@@ -1,0 +1,35 @@
+package io.metastore.internal.tls;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PeerSecretsTest {
+    private static final String SECRET = "0123456789abcdef0123456789ABCDEF";
+
+    @ParameterizedTest
+    @ValueSource(strings = {"%s", "%s\n", "%s\r\n", "\n %s \t\n\n", "%1$s\n%1$s"})
+    void lineEndingsAndEncodingsGiveTheSameSecret(String format) {
+        String text = format.formatted(SECRET);
+        for (byte[] file :
+                new byte[][] {text.getBytes(UTF_8), ("\uFEFF" + text).getBytes(UTF_8), text.getBytes(UTF_16)}) {
+            assertThat(PeerSecrets.parse(TextFiles.decode(file)).values()).containsExactly(SECRET);
+        }
+    }
+
+    @Test
+    void unusableSecretIsRefusedWithItsCauseAndIsNotQuoted() {
+        assertThatThrownBy(() -> PeerSecrets.parse(SECRET + "\nhunter2"))
+                .hasMessageContaining("line 2 is too short")
+                .hasMessageNotContaining("hunter2");
+        assertThatThrownBy(() -> PeerSecrets.parse("# the secret of the production cluster\n" + SECRET))
+                .hasMessageContaining("line 1 has a space");
+        assertThatThrownBy(() -> PeerSecrets.parse("\r\n")).hasMessageContaining("empty");
+        assertThat(PeerSecrets.parse(SECRET).toString()).doesNotContain(SECRET);
+    }
+}

@@ -10,6 +10,7 @@ import io.metastore.embedded.internal.member.Join;
 import io.metastore.embedded.internal.member.LocalMember;
 import io.metastore.embedded.internal.member.LocalRouter;
 import io.metastore.embedded.internal.setup.Flags;
+import io.metastore.embedded.internal.setup.PeerExposure;
 import io.metastore.embedded.internal.setup.TempDirectory;
 import io.metastore.embedded.internal.tracing.TracingRouter;
 import io.metastore.embedded.metrics.MetricsSink;
@@ -226,6 +227,7 @@ public final class MetaStore implements AutoCloseable {
         private final Map<Flag, String> flags = new EnumMap<>(Flag.class);
         private @Nullable MetaStoreClient joinThrough;
         private boolean clustered;
+        private boolean plaintextPeers;
         private @Nullable Path backup;
         private @Nullable PeerSecrets peerSecrets;
         private @Nullable MetricsSink metrics;
@@ -260,6 +262,7 @@ public final class MetaStore implements AutoCloseable {
          * that they have no data either. To grow a cluster, add a name and start that member.
          *
          * <p>The member listens on its own peer URL. If that URL has a DNS name, also set {@code --listen-peer-urls} to an IP address.
+         * A peer URL outside loopback needs {@link #peerSecret}, peer certificates or {@link #allowPlaintextPeers}.
          *
          * @param name this member's key in {@code peerUrls}
          * @param peerUrls the name and peer URL of every member; the same on all of them
@@ -308,6 +311,12 @@ public final class MetaStore implements AutoCloseable {
          */
         public Builder peerSecret(String secret) {
             peerSecrets = PeerSecrets.parse(secret);
+            return this;
+        }
+
+        /** Allows peer URLs outside loopback without a secret or certificates. Any host that reaches them may then be able to join. */
+        public Builder allowPlaintextPeers() {
+            plaintextPeers = true;
             return this;
         }
 
@@ -428,6 +437,9 @@ public final class MetaStore implements AutoCloseable {
             }
             if (backup != null && joinThrough != null) {
                 throw new IllegalArgumentException("a member that joins a running cluster cannot start from a backup");
+            }
+            if (clustered && peerSecrets == null && !plaintextPeers) {
+                PeerExposure.check(all);
             }
             if (canHeal(all)) {
                 all.putIfAbsent(Flag.INITIAL_CLUSTER_STATE, "auto");

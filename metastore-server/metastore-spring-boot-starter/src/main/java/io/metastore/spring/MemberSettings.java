@@ -52,6 +52,13 @@ final class MemberSettings {
         if (properties.restoreFrom() != null) {
             builder.restoreFrom(Settings.file(properties.restoreFrom()));
         }
+        if (properties.peerSecret() != null) {
+            check(!Settings.isSet(properties.peerTls()), "set either metastore.peer-secret or metastore.peer-tls");
+            builder.peerSecret(properties.peerSecret());
+        }
+        if (properties.allowPlaintextPeers()) {
+            builder.allowPlaintextPeers();
+        }
         if (Settings.isSet(properties.peerTls())) {
             check(
                     properties.peerTls().trustedCa() != null,

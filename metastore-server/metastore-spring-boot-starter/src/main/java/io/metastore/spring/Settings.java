@@ -127,14 +127,26 @@ final class Settings {
     private static void rejectMemberProperties(MetaStoreProperties properties) {
         Set<String> names = new TreeSet<>();
         Map.of(
-                        "name", properties.name() != null,
-                        "members", !properties.members().isEmpty(),
-                        "engine", properties.engine() != null,
-                        "client-url", properties.clientUrl() != null,
-                        "memory-budget", properties.memoryBudget() != null,
-                        "restore-from", properties.restoreFrom() != null,
-                        "flags", !properties.flags().isEmpty(),
-                        "peer-tls", isSet(properties.peerTls()))
+                        "name",
+                        properties.name() != null,
+                        "members",
+                        !properties.members().isEmpty(),
+                        "engine",
+                        properties.engine() != null,
+                        "client-url",
+                        properties.clientUrl() != null,
+                        "memory-budget",
+                        properties.memoryBudget() != null,
+                        "restore-from",
+                        properties.restoreFrom() != null,
+                        "flags",
+                        !properties.flags().isEmpty(),
+                        "peer-secret",
+                        properties.peerSecret() != null,
+                        "allow-plaintext-peers",
+                        properties.allowPlaintextPeers(),
+                        "peer-tls",
+                        isSet(properties.peerTls()))
                 .forEach((name, isSet) -> {
                     if (isSet) {
                         names.add("metastore." + name);

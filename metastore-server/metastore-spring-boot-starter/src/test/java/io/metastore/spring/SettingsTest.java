@@ -58,6 +58,9 @@ class SettingsTest {
             data-dir=DIR name=b members=a=http://127.0.0.1:1 | metastore.members has only [a]
             data-dir=DIR name=a members=http://127.0.0.1:1 | needs entries such as
             data-dir=DIR name=a members=a=http://127.0.0.1:1,a=http://127.0.0.1:2 | has a twice
+            data-dir=DIR peer-secret=short | is too short
+            data-dir=DIR peer-secret=a peer-tls.key=b | either metastore.peer-secret or
+            endpoints=localhost:1 peer-secret=a allow-plaintext-peers=true | [metastore.allow-plaintext-peers, metastore.peer-secret]
             data-dir=DIR name=a members=a=https://127.0.0.1:1 peer-tls.certificate=a peer-tls.key=b | needs a trusted-ca
             data-dir=DIR name=a members=a=http://127.0.0.1:1 peer-tls.certificate=a peer-tls.key=b peer-tls.trusted-ca=c | needs https
             """)

@@ -1,6 +1,6 @@
 package io.metastore.storage.bolt;
 
-import io.metastore.storage.internal.ReadLimit;
+import io.metastore.storage.internal.AllocationLimit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -107,8 +107,8 @@ public final class BoltFile implements AutoCloseable {
     }
 
     private static void requireMemory(long bytes, String part) throws BoltException {
-        if (bytes > ReadLimit.BYTES) {
-            throw new BoltException(ReadLimit.refusal(bytes, part));
+        if (bytes > AllocationLimit.BYTES) {
+            throw new BoltException(AllocationLimit.refusal(bytes, part));
         }
     }
 

@@ -1,6 +1,6 @@
 package io.metastore.storage.engine;
 
-import io.metastore.storage.internal.ReadLimit;
+import io.metastore.storage.internal.AllocationLimit;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -66,6 +66,6 @@ final class MemoryDump {
     }
 
     private static byte[] readBytes(DataInputStream in) throws IOException {
-        return in.readNBytes(ReadLimit.checked(Integer.toUnsignedLong(in.readInt()), "a record"));
+        return in.readNBytes(AllocationLimit.checked(Integer.toUnsignedLong(in.readInt()), "a record"));
     }
 }

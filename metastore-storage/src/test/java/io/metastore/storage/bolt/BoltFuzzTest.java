@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import com.sun.management.ThreadMXBean;
-import io.metastore.storage.internal.ReadLimit;
+import io.metastore.storage.internal.AllocationLimit;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.management.ManagementFactory;
@@ -65,7 +65,7 @@ class BoltFuzzTest {
         } catch (BoltException refused) {
             assertThat(refused.getMessage()).isNotBlank();
         }
-        assertThat(allocatedBytes() - before).isLessThan(3L * ReadLimit.BYTES);
+        assertThat(allocatedBytes() - before).isLessThan(3L * AllocationLimit.BYTES);
     }
 
     @Test
@@ -80,11 +80,12 @@ class BoltFuzzTest {
 
     @Test
     void elementPastTheLimitIsRefused() throws IOException {
-        Path file = largeFile(edits(ROOT + OVERFLOW_AT, PAGES - 100, ROOT + FIRST_VALUE_LENGTH_AT, ReadLimit.BYTES));
+        Path file =
+                largeFile(edits(ROOT + OVERFLOW_AT, PAGES - 100, ROOT + FIRST_VALUE_LENGTH_AT, AllocationLimit.BYTES));
 
         assertThatThrownBy(() -> BoltFixture.read(file))
                 .isInstanceOf(BoltException.class)
-                .hasMessageContaining("the limit is " + ReadLimit.BYTES);
+                .hasMessageContaining("the limit is " + AllocationLimit.BYTES);
     }
 
     @Test

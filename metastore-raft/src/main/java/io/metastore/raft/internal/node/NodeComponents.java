@@ -22,7 +22,7 @@ import io.metastore.raft.internal.snapshot.SnapshotFiles;
 import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
 import io.metastore.raft.internal.snapshot.SnapshotTaker;
 import io.metastore.raft.internal.snapshot.SnapshotTrigger;
-import io.metastore.raft.internal.storage.AppliedMark;
+import io.metastore.raft.internal.storage.AppliedHint;
 import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.internal.storage.ElectionLog;
 import io.metastore.raft.internal.storage.JraftLogStorage;
@@ -56,7 +56,7 @@ public final class NodeComponents {
 
     // ---- storage
     final NodeFiles files;
-    final AppliedMark appliedMark;
+    final AppliedHint appliedMark;
     final ElectionLog electionLog;
     final JraftLogStorage logStorage;
     private final LogTruncator logTruncator;
@@ -106,7 +106,7 @@ public final class NodeComponents {
         fatal = new FatalErrors(handler, this::failed);
         self = PeerIds.of(config.memberId());
         threads = new RaftThreads(config.memberId(), fatal);
-        appliedMark = new AppliedMark(Directories.appliedMark(config.dir()), segments, threads::soonOnSnapshotThread);
+        appliedMark = new AppliedHint(Directories.appliedMark(config.dir()), segments, threads::soonOnSnapshotThread);
         logStorage = new JraftLogStorage(segments, self, appliedMark::last, fatal);
         nodeStatus = new NodeStatus(fatal, logStorage::isSoleVoter);
         node = new PatchedNode(config.group(), self);

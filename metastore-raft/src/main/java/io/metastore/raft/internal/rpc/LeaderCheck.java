@@ -8,7 +8,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import io.metastore.raft.LogConflict;
 import io.metastore.raft.internal.runtime.FatalErrors;
-import io.metastore.raft.internal.storage.AppliedMark;
+import io.metastore.raft.internal.storage.AppliedHint;
 import io.metastore.raft.internal.storage.ElectionLog;
 import io.metastore.raft.internal.storage.ElectionLog.Election;
 import java.util.HashMap;
@@ -39,13 +39,13 @@ public final class LeaderCheck {
     /** A field number that jraft's messages do not use. */
     private static final int ELECTIONS_FIELD = 1000;
 
-    private final Supplier<AppliedMark.Entry> lastApplied;
+    private final Supplier<AppliedHint.Entry> lastApplied;
     private final ElectionLog elections;
     private final LongSupplier currentTerm;
     private final FatalErrors fatal;
 
     public LeaderCheck(
-            Supplier<AppliedMark.Entry> lastApplied,
+            Supplier<AppliedHint.Entry> lastApplied,
             ElectionLog elections,
             LongSupplier currentTerm,
             FatalErrors fatal) {
@@ -80,7 +80,7 @@ public final class LeaderCheck {
     /** Returns false if the request must not be processed. */
     boolean accepts(Message request) {
         // Read before the term. A leader of an earlier term may lack this entry, and jraft rejects its requests.
-        AppliedMark.Entry applied = lastApplied.get();
+        AppliedHint.Entry applied = lastApplied.get();
         String contradiction = null;
         if (request instanceof AppendEntriesRequest append && append.getTerm() >= currentTerm.getAsLong()) {
             for (int i = 0; contradiction == null && i <= append.getEntriesCount(); i++) {
@@ -106,14 +106,14 @@ public final class LeaderCheck {
     }
 
     /** @param term 0 if the leader has compacted the entry */
-    private static @Nullable String byEntry(AppliedMark.Entry applied, long index, long term) {
+    private static @Nullable String byEntry(AppliedHint.Entry applied, long index, long term) {
         boolean possible = term == 0
                 || term == applied.term()
                 || Long.signum(term - applied.term()) == Long.signum(index - applied.index());
         return possible ? null : "the leader has entry " + index + " of term " + term;
     }
 
-    private @Nullable String adoptElections(AppliedMark.Entry applied, UnknownFieldSet.Field field) {
+    private @Nullable String adoptElections(AppliedHint.Entry applied, UnknownFieldSet.Field field) {
         List<Election> theirs = ElectionLog.decode(
                 ByteString.copyFrom(field.getLengthDelimitedList()).asReadOnlyByteBuffer());
         Map<Long, Long> leaders = new HashMap<>();

@@ -41,7 +41,7 @@ public final class JraftLogStorage implements LogStorage {
 
     private final SegmentedLog log;
     private final PeerId self;
-    private final Supplier<AppliedMark.Entry> lastApplied;
+    private final Supplier<AppliedHint.Entry> lastApplied;
     private final FatalErrors fatal;
     private final RecentEntries recent = new RecentEntries();
 
@@ -50,7 +50,7 @@ public final class JraftLogStorage implements LogStorage {
     /** Configurations that are durable in the log, oldest first. */
     private volatile List<ConfigurationEntry> configurations = List.of();
 
-    public JraftLogStorage(SegmentedLog log, PeerId self, Supplier<AppliedMark.Entry> lastApplied, FatalErrors fatal) {
+    public JraftLogStorage(SegmentedLog log, PeerId self, Supplier<AppliedHint.Entry> lastApplied, FatalErrors fatal) {
         this.lastApplied = lastApplied;
         this.log = log;
         this.self = self;
@@ -223,7 +223,7 @@ public final class JraftLogStorage implements LogStorage {
 
     /** After a snapshot install, the log can have another entry at the applied index. That one must go. */
     private boolean mayDropAfter(long index) {
-        AppliedMark.Entry applied = lastApplied.get();
+        AppliedHint.Entry applied = lastApplied.get();
         if (index >= applied.index() || log.termAt(applied.index()) != applied.term()) {
             return true;
         }

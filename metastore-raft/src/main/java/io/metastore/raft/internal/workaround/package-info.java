@@ -15,7 +15,7 @@
  * <ul>
  *   <li>{@code ReadIndexHeartbeats}: NodeImpl.ReadIndexHeartbeatResponseClosure.run ({@code ReadQuorumTest})
  *   <li>{@code PatchedNode}: NodeImpl.readLeader ({@code ReadQuorumTest})
- *   <li>{@code LeaderCheck}, {@code AppliedMark}, {@code ElectionLog}: LogManagerImpl.checkAndResolveConflict
+ *   <li>{@code LeaderCheck}, {@code AppliedHint}, {@code ElectionLog}: LogManagerImpl.checkAndResolveConflict
  *       ({@code OldCopyTest})
  *   <li>{@code ReplicatorLog}: LogManagerImpl.getEntry ({@code ReplicatorLogTest})
  *   <li>{@code UnreadableEntry}: LogManagerImpl.getTermFromLogStorage ({@code FatalErrorTest})

@@ -10,7 +10,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import io.metastore.raft.internal.runtime.FatalErrors;
 import io.metastore.raft.internal.runtime.PeerIds;
-import io.metastore.raft.internal.storage.AppliedMark;
+import io.metastore.raft.internal.storage.AppliedHint;
 import io.metastore.raft.internal.storage.ElectionLog;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,7 +34,7 @@ class LeaderCheckTest {
 
     private LeaderCheck start(String member, LogId lastEntry) {
         ElectionLog elections = new ElectionLog(dir.resolve(member), Runnable::run, () -> lastEntry);
-        return new LeaderCheck(() -> new AppliedMark.Entry(20, 4, 4), elections, () -> 4, fatal);
+        return new LeaderCheck(() -> new AppliedHint.Entry(20, 4, 4), elections, () -> 4, fatal);
     }
 
     @ParameterizedTest(name = "the log of the leader of term 5 ended at entry {0} of term {1}: {2}")

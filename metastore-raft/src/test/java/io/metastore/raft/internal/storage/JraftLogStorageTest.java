@@ -34,7 +34,7 @@ class JraftLogStorageTest {
 
     private final List<String> failures = new ArrayList<>();
     private final FatalErrors fatal = new FatalErrors((description, cause) -> failures.add(description), () -> {});
-    private AppliedMark.Entry applied = AppliedMark.Entry.NONE;
+    private AppliedHint.Entry applied = AppliedHint.Entry.NONE;
     private SegmentedLog log;
     private JraftLogStorage storage;
 
@@ -215,7 +215,7 @@ class JraftLogStorageTest {
     @Test
     void appliedEntriesAreNeverDropped() {
         storage.appendEntries(List.of(data(1, 8), data(2, 8), data(3, 8), data(4, 8)));
-        applied = new AppliedMark.Entry(3, 3, 0);
+        applied = new AppliedHint.Entry(3, 3, 0);
         assertThat(storage.truncateSuffix(3)).isTrue();
 
         assertThat(storage.truncateSuffix(2)).isFalse();
@@ -228,7 +228,7 @@ class JraftLogStorageTest {
     @Test
     void entriesThatAnInstalledSnapshotContradictsAreDropped() {
         storage.appendEntries(List.of(data(1, 8), data(2, 8), data(3, 8)));
-        applied = new AppliedMark.Entry(3, 4, 0);
+        applied = new AppliedHint.Entry(3, 4, 0);
 
         assertThat(storage.truncateSuffix(1)).isTrue();
         assertThat(failures).isEmpty();

@@ -298,7 +298,7 @@ public final class BootstrapDriver implements AutoCloseable {
      */
     public RunningDriver watch(StateMachine state, Bootstrap bootstrap, Seat seat, boolean restored, boolean forced)
             throws IOException, StartException {
-        HistoryDriver history = new HistoryDriver(data, state, bootstrap, restored, forced);
+        TimelineDriver history = new TimelineDriver(data, state, bootstrap, restored, forced);
         boolean alone = bootstrap.founders().size() == 1;
         // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
         boolean empty = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());

@@ -7,12 +7,12 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.net.peer.ClusterView;
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.KeyExchange;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerNetwork;
 import io.metastore.server.internal.net.peer.PeerUrls;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.net.tls.ServerTls;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
@@ -77,7 +77,7 @@ public final class ClusterPeers {
             throws IOException {
         long self = seat.identity().memberId();
         MemberStore members = state.members();
-        HistoryDriver history = exits.history();
+        TimelineDriver history = exits.history();
         PeerUrlFile file = PeerUrlFile.in(config.dataDir(), seat.identity());
         List<Member> stored = forced ? List.of() : file.members();
         // The flags of a forced cluster may still name the old one.
@@ -340,7 +340,7 @@ public final class ClusterPeers {
         }
 
         @Override
-        public @Nullable HistoryClaim history() {
+        public @Nullable TimelineClaim history() {
             return exits.history().claim();
         }
 

@@ -1,7 +1,7 @@
 package io.metastore.server.internal.member;
 
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerUrls;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.List;
@@ -35,7 +35,7 @@ record MemberReport(
         List<Member> initial,
         List<Member> former,
         List<Member> founder,
-        @Nullable HistoryClaim history,
+        @Nullable TimelineClaim history,
         long appliedIndex,
         boolean automatic,
         boolean noData,
@@ -132,7 +132,7 @@ record MemberReport(
     }
 
     /** @param committed null if unknown */
-    boolean isOfHistory(long cluster, @Nullable HistoryClaim committed) {
+    boolean isOfHistory(long cluster, @Nullable TimelineClaim committed) {
         return clusterId == cluster
                 && (history == null
                         || committed == null
@@ -146,7 +146,7 @@ record MemberReport(
         private List<Member> initial = List.of();
         private List<Member> former = List.of();
         private List<Member> founder = List.of();
-        private @Nullable HistoryClaim history;
+        private @Nullable TimelineClaim history;
         private long appliedIndex;
         private boolean automatic;
         private boolean noData;
@@ -186,7 +186,7 @@ record MemberReport(
             return this;
         }
 
-        Builder history(@Nullable HistoryClaim value) {
+        Builder history(@Nullable TimelineClaim value) {
             history = value != null && value.committed() ? value : null;
             return this;
         }

@@ -2,7 +2,7 @@ package io.metastore.server.internal.member;
 
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.MemberReport.Join;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.LinkedHashMap;
@@ -73,9 +73,9 @@ final class PeerResponses {
         return members.stream().map(Member::fromProto).toList();
     }
 
-    private static @Nullable HistoryClaim historyOf(MembersResponse response) {
+    private static @Nullable TimelineClaim historyOf(MembersResponse response) {
         try {
-            return response.getHistory().isEmpty() ? null : HistoryClaim.decode(response.getHistory());
+            return response.getHistory().isEmpty() ? null : TimelineClaim.decode(response.getHistory());
         } catch (IllegalArgumentException malformed) {
             return null;
         }

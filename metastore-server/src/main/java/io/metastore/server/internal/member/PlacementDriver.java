@@ -15,8 +15,8 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerUrls;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
@@ -75,7 +75,7 @@ public final class PlacementDriver {
 
         boolean resumes =
                 data.isFounded() && data.hasLog() && Identity.read(data).equals(identity);
-        HistoryClaim claim = resumes ? HistoryFile.validIn(data) : null;
+        TimelineClaim claim = resumes ? TimelineFile.validIn(data) : null;
         this.members = resumes
                 ? storedMembers(state, claim, flags)
                 : decision.bootstrap().contacts();
@@ -101,8 +101,8 @@ public final class PlacementDriver {
     }
 
     /** A crash can leave either the state or the file with the newer URLs. The memory engine has only the file. */
-    private List<Member> storedMembers(StateMachine state, @Nullable HistoryClaim claim, BootstrapFlags flags) {
-        List<Member> applied = HistoryDriver.precedesForce(state, claim)
+    private List<Member> storedMembers(StateMachine state, @Nullable TimelineClaim claim, BootstrapFlags flags) {
+        List<Member> applied = TimelineDriver.precedesForce(state, claim)
                 ? List.of()
                 : PeerUrlFile.withVotes(state.members().members());
         Map<Long, Member> known = new LinkedHashMap<>();

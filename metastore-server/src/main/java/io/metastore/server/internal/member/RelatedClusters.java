@@ -8,8 +8,8 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerUrls;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -304,7 +304,7 @@ class RelatedClusters {
     }
 
     private static boolean isRestored(MemberReport report) {
-        HistoryClaim claim = report.history();
+        TimelineClaim claim = report.history();
         return claim != null && claim.history().getRestoredRevision() != 0;
     }
 
@@ -329,7 +329,7 @@ class RelatedClusters {
      * but is neither.
      */
     private static boolean stemsFromItsFlags(MemberReport cluster) {
-        HistoryClaim history = cluster.history();
+        TimelineClaim history = cluster.history();
         boolean joined = cluster.initial().stream()
                 .noneMatch(member -> member.name().equals(cluster.responder().name()));
         return hasMemberAtInitialUrl(cluster)

@@ -15,10 +15,10 @@ import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
 import io.metastore.server.internal.member.RunningMachine.State;
 import io.metastore.server.internal.net.peer.Handshake;
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerNetwork;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.Command;
@@ -56,7 +56,7 @@ public final class RunningDriver {
     private final boolean foundedAlone;
     private final DataDirectory data;
     private final StateMachine state;
-    private final HistoryDriver history;
+    private final TimelineDriver history;
     private final DataLossDetector dataLoss;
     private final Duration pollTimeout;
     private final CompletableFuture<StartException> exit = new CompletableFuture<>();
@@ -91,7 +91,7 @@ public final class RunningDriver {
             Seat seat,
             RelatedClusters related,
             Start start,
-            HistoryDriver history,
+            TimelineDriver history,
             Duration pollTimeout) {
         this.flags = flags;
         this.start = start;
@@ -111,7 +111,7 @@ public final class RunningDriver {
                         rules.lostData(seat.identity().memberId(), start.empty && (start.alone || flags.automatic()))));
     }
 
-    public HistoryDriver history() {
+    public TimelineDriver history() {
         return history;
     }
 
@@ -286,7 +286,7 @@ public final class RunningDriver {
         }
 
         @Override
-        public @Nullable HistoryClaim history() {
+        public @Nullable TimelineClaim history() {
             return history.claim();
         }
 

@@ -4,8 +4,8 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerHeaders;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.HashMap;
@@ -68,7 +68,7 @@ class RunningMachine {
 
         /** Null below feature level 4. */
         @Nullable
-        HistoryClaim history();
+        TimelineClaim history();
 
         /** Whether this is an initial member that has received nothing from its cluster. */
         boolean isEmptyFounder();
@@ -224,7 +224,7 @@ class RunningMachine {
                 && seat.former().stream().anyMatch(member -> member.id() == caller.from())) {
             reachedByDroppedMember = true;
         }
-        HistoryClaim own = host.history();
+        TimelineClaim own = host.history();
         if (caller.to() == seat.identity().memberId()
                 && own != null
                 && own.equals(caller.history())
@@ -356,7 +356,7 @@ class RunningMachine {
 
     /** A member that has no history yet loses nothing by waiting until it has caught up. */
     private boolean isComparisonDue() {
-        HistoryClaim history = host.history();
+        TimelineClaim history = host.history();
         return (hasReached(State.CAUGHT_UP) || (history != null && history.committed()))
                 && related.hasSuspects(knownMembers(), clock.getAsLong());
     }

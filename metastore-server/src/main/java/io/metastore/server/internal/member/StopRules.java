@@ -2,7 +2,7 @@ package io.metastore.server.internal.member;
 
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import java.net.URI;
 import java.util.Collection;
 import java.util.List;
@@ -98,7 +98,7 @@ class StopRules {
     }
 
     /** @param others the voters at whose URLs a server with another history runs */
-    Optional<Exit> outvoted(@Nullable HistoryClaim own, int voters, List<Long> others) {
+    Optional<Exit> outvoted(@Nullable TimelineClaim own, int voters, List<Long> others) {
         return others.isEmpty() || voters - others.size() > voters / 2
                 ? Optional.empty()
                 : Optional.of(Exit.mismatch(

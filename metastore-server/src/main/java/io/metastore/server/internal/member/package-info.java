@@ -7,7 +7,7 @@
  *       JoinRule} decides and {@code JoinRequests} acts.
  *   <li>Members and copies: {@code Placement} and {@code Seating} decide, and {@code PlacementDriver} acts.
  *   <li>Forcing a new cluster: {@code ForcedCluster}.
- *   <li>History IDs: {@code HistoryKeeper} decides and {@code HistoryDriver} acts.
+ *   <li>History IDs: {@code TimelineKeeper} decides and {@code TimelineDriver} acts.
  *   <li>Exiting and refusing writes: {@code RunningMachine} decides with {@code StopRules} and {@code RelatedClusters}, and
  *       {@code RunningDriver} acts.
  * </ul>

@@ -9,9 +9,9 @@ import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.Handshake;
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.net.peer.PeerHeaders;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.replication.MembershipOrder;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.Command;
@@ -215,9 +215,9 @@ enum PlantedFault {
         };
     }
 
-    HistoryKeeper historyKeeper(HistoryKeeper.Host host, HistoryKeeper.Start start, HistoryClaim inFile) {
+    TimelineKeeper historyKeeper(TimelineKeeper.Host host, TimelineKeeper.Start start, TimelineClaim inFile) {
         PlantedFault fault = this;
-        return new HistoryKeeper(host, start, inFile) {
+        return new TimelineKeeper(host, start, inFile) {
             @Override
             void caughtUp() {
                 if (fault != HISTORY_IS_NOT_STORED) {

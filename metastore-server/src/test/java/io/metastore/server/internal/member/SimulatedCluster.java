@@ -5,7 +5,7 @@ import io.metastore.server.config.InitialCluster;
 import io.metastore.server.internal.features.backup.SnapshotMembers;
 import io.metastore.server.internal.member.SimulatedPod.InitialState;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -98,7 +98,7 @@ final class SimulatedCluster {
                 .build();
         pod.volume.identity = bootstrap.identity();
         pod.volume.log = SimulatedLog.first(history, bootstrap.founders(), snapshot.writes());
-        pod.volume.historyFile = new HistoryClaim(history, true);
+        pod.volume.historyFile = new TimelineClaim(history, true);
         pod.volume.former =
                 keepsOldMembers ? new SnapshotMembers(snapshot.members()).droppedBy(bootstrap.founders()) : List.of();
         pod.volume.restored = true;

@@ -1,16 +1,16 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.api.log.History;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 
-/** Connects the real {@link HistoryKeeper} of a pod to the simulation, as {@link HistoryDriver} does in a server. */
-final class SimulatedHistory implements HistoryKeeper.Host {
+/** Connects the real {@link TimelineKeeper} of a pod to the simulation, as {@link TimelineDriver} does in a server. */
+final class SimulatedHistory implements TimelineKeeper.Host {
     private final SimulatedPods world;
     private final SimulatedPod pod;
-    final HistoryKeeper keeper;
+    final TimelineKeeper keeper;
 
     SimulatedHistory(SimulatedPods world, SimulatedPod pod) {
         this.world = world;
@@ -18,7 +18,7 @@ final class SimulatedHistory implements HistoryKeeper.Host {
         SimulatedPod.Volume volume = pod.volume;
         boolean founder =
                 volume.bootstrap != null && !volume.bootstrap.founders().isEmpty();
-        var start = new HistoryKeeper.Start(founder, volume.log == null, true, false, pod.process.forces);
+        var start = new TimelineKeeper.Start(founder, volume.log == null, true, false, pod.process.forces);
         this.keeper = world.fault.historyKeeper(this, start, start.hasValidFile() ? volume.historyFile : null);
     }
 
@@ -35,9 +35,9 @@ final class SimulatedHistory implements HistoryKeeper.Host {
     }
 
     @Override
-    public HistoryKeeper.Applied applied() {
+    public TimelineKeeper.Applied applied() {
         History history = pod.applied() == null ? null : pod.applied().history();
-        return new HistoryKeeper.Applied(history, true, true);
+        return new TimelineKeeper.Applied(history, true, true);
     }
 
     @Override
@@ -61,7 +61,7 @@ final class SimulatedHistory implements HistoryKeeper.Host {
     }
 
     @Override
-    public void write(HistoryClaim claim) {
+    public void write(TimelineClaim claim) {
         pod.volume.historyFile = claim;
     }
 }

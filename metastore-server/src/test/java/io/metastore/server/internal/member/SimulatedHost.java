@@ -4,7 +4,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.List;
@@ -38,7 +38,7 @@ final class SimulatedHost implements RunningMachine.Host {
     }
 
     @Override
-    public HistoryClaim history() {
+    public TimelineClaim history() {
         return pod.process.history.keeper.claim();
     }
 

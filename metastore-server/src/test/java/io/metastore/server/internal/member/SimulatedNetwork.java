@@ -9,10 +9,10 @@ import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.net.peer.ClusterKey;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.Handshake;
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.KeyExchange;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerUrls;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.HashMap;
@@ -313,7 +313,7 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public HistoryClaim history() {
+        public TimelineClaim history() {
             return pod.process.history.keeper.claim();
         }
 

@@ -3,7 +3,7 @@ package io.metastore.server.internal.member;
 import io.metastore.api.log.History;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.Command;
 import java.util.ArrayList;
@@ -100,7 +100,7 @@ final class SimulatedOperator {
             replaceVolume(pod, new Volume());
             pod.volume.identity = bootstrap.identity();
             pod.volume.log = SimulatedLog.first(history, bootstrap.founders(), Set.of(history.getId()));
-            pod.volume.historyFile = new HistoryClaim(history, true);
+            pod.volume.historyFile = new TimelineClaim(history, true);
             pod.volume.served = true;
         }
     }

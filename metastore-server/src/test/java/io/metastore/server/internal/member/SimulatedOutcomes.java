@@ -3,7 +3,7 @@ package io.metastore.server.internal.member;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,7 +47,7 @@ final class SimulatedOutcomes {
     }
 
     void checkStartOfService(SimulatedPod pod) {
-        HistoryClaim committed = new HistoryClaim(pod.volume.log.history(), true);
+        TimelineClaim committed = new TimelineClaim(pod.volume.log.history(), true);
         world.require(committed.equals(pod.volume.historyFile), pod, "serves before it has stored its history");
         boolean clusterServes =
                 world.pods.stream().anyMatch(peer -> peer.serves() && peer.process.leader == pod.process.leader);

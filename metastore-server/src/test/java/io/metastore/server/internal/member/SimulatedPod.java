@@ -7,8 +7,8 @@ import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.net.peer.ClusterKey;
 import io.metastore.server.internal.net.peer.Handshake;
-import io.metastore.server.internal.net.peer.HistoryClaim;
 import io.metastore.server.internal.net.peer.KeyExchange;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ final class SimulatedPod {
         Bootstrap bootstrap;
 
         /** Null until the member has stored a history ID. */
-        HistoryClaim historyFile;
+        TimelineClaim historyFile;
 
         /** Null until it has shared one with a peer. */
         ClusterKey key;

@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 
 /**
- * Starts and stops pods by the real {@link BootstrapMachine}, {@link Placement}, {@link Seating}, {@link HistoryKeeper}
+ * Starts and stops pods by the real {@link BootstrapMachine}, {@link Placement}, {@link Seating}, {@link TimelineKeeper}
  * and {@link RunningMachine}, and checks the {@link SimulatedOutcomes} in every round. {@link SimulatedNetwork}
  * connects them, and {@link SimulatedRaft} replicates.
  *

@@ -3,7 +3,7 @@ package io.metastore.server.internal.features.etcdimport;
 import com.google.protobuf.ByteString;
 import io.metastore.server.internal.features.backup.EtcdJson;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.internal.ReadLimit;
+import io.metastore.storage.internal.AllocationLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ record EtcdSnapshot(EtcdConfState configuration, EtcdJson root) {
         if (index == 0 || (!needsFile && !inRecord.equals(EtcdConfState.NONE) && !Files.exists(file))) {
             return new EtcdSnapshot(inRecord, EtcdJson.parse(""));
         }
-        ReadLimit.checked(Files.size(file), "the Raft snapshot " + file);
+        AllocationLimit.checked(Files.size(file), "the Raft snapshot " + file);
         ProtoFields envelope = ProtoFields.parse(ByteString.copyFrom(Files.readAllBytes(file)));
         CRC32C crc = new CRC32C();
         crc.update(envelope.bytes(2).asReadOnlyByteBuffer());

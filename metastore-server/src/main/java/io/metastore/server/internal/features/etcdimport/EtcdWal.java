@@ -2,7 +2,7 @@ package io.metastore.server.internal.features.etcdimport;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.metastore.storage.internal.ReadLimit;
+import io.metastore.storage.internal.AllocationLimit;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -94,7 +94,7 @@ final class EtcdWal implements AutoCloseable {
             if (padded > Math.min(size - offset, Integer.MAX_VALUE)) {
                 throw corrupt(file, offset);
             }
-            byte[] frame = in.readNBytes(ReadLimit.checked(padded, "a record in " + file));
+            byte[] frame = in.readNBytes(AllocationLimit.checked(padded, "a record in " + file));
             ProtoFields record = verify(ByteString.copyFrom(frame, 0, (int) length));
             if (record == null) {
                 if (mayBeTorn && hasUnwrittenSector(frame, offset) && isRestUnwritten(in)) {

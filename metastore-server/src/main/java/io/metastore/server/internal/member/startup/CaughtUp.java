@@ -6,8 +6,8 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.auth.SimpleTokens;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.member.Bootstrap;
-import io.metastore.server.internal.member.HistoryDriver;
 import io.metastore.server.internal.member.MemberAttributesPublisher;
+import io.metastore.server.internal.member.TimelineDriver;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.Command;
@@ -99,7 +99,7 @@ final class CaughtUp {
     /** Commits the initial members of a new cluster, and then this member's attributes and profile. */
     private void enterMemberList() throws StartException, IOException, ExecutionException, InterruptedException {
         Identified identified = prepared.identified();
-        HistoryDriver history = identified.history();
+        TimelineDriver history = identified.history();
         publisher().bootstrap(identified.cluster().effective().founders(), history.foundingCommands());
         List<Command> restored = RestoredStart.commands(prepared.opened().data(), replica);
         List<Command> profile = new ArrayList<>(prepared.levels().admit());

@@ -9,11 +9,11 @@ import io.metastore.server.internal.features.etcdimport.ImportQuorum;
 import io.metastore.server.internal.member.Bootstrap;
 import io.metastore.server.internal.member.BootstrapDriver;
 import io.metastore.server.internal.member.ClusterPeers;
-import io.metastore.server.internal.member.HistoryDriver;
 import io.metastore.server.internal.member.JoinRequests;
 import io.metastore.server.internal.member.PlacementDriver;
 import io.metastore.server.internal.member.RunningDriver;
 import io.metastore.server.internal.member.Seat;
+import io.metastore.server.internal.member.TimelineDriver;
 import io.metastore.server.internal.net.peer.PeerNetwork;
 import io.metastore.server.internal.replication.ProposalService;
 import io.metastore.server.internal.replication.corruption.PeerHashes;
@@ -181,7 +181,7 @@ final class Identified {
         return exits;
     }
 
-    HistoryDriver history() {
+    TimelineDriver history() {
         return exits.history();
     }
 

@@ -4,10 +4,10 @@ import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.server.internal.base.data.SpaceGuard;
 import io.metastore.server.internal.base.data.StartMarks;
 import io.metastore.server.internal.base.memory.HeapSizer;
-import io.metastore.server.internal.member.HistoryDriver;
 import io.metastore.server.internal.member.MemberRemovalMonitor;
 import io.metastore.server.internal.member.RunningDriver;
 import io.metastore.server.internal.member.SecretKeeper;
+import io.metastore.server.internal.member.TimelineDriver;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.tls.SecretTls;
 import io.metastore.server.internal.replication.Replica;
@@ -56,7 +56,7 @@ final class ReplicaTasks {
         GuardedWorker exitWorker = threads.worker("other-cluster");
         threads.repeat(RunningDriver.INTERVAL, () -> exits.tick(exitWorker));
         GuardedWorker identityWorker = threads.worker("history");
-        threads.repeat(HistoryDriver.INTERVAL, () -> exits.history().tick(replica, identityWorker));
+        threads.repeat(TimelineDriver.INTERVAL, () -> exits.history().tick(replica, identityWorker));
         SecretTls secret = dialer.secret();
         if (secret != null) {
             SecretKeeper keeper = new SecretKeeper(context.config(), secret, dialer, marks, replica);

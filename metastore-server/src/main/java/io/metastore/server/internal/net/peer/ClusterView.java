@@ -57,7 +57,7 @@ public interface ClusterView {
     }
 
     /** This member's history; null below feature level 4. */
-    default @Nullable HistoryClaim history() {
+    default @Nullable TimelineClaim history() {
         return null;
     }
 

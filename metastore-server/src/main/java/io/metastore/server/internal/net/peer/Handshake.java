@@ -74,7 +74,7 @@ public class Handshake {
         if (refusal.getCode() != Status.Code.FAILED_PRECONDITION) {
             return Kind.OTHER;
         }
-        if (description.startsWith(HistoryGate.MISMATCH)) {
+        if (description.startsWith(TimelineGate.MISMATCH)) {
             return Kind.OTHER_HISTORY;
         }
         return description.startsWith(CLUSTER_MISMATCH) ? Kind.OTHER_CLUSTER : Kind.OTHER;
@@ -115,7 +115,7 @@ public class Handshake {
         if (caller == null) {
             return Status.INVALID_ARGUMENT.withDescription("missing or malformed peer headers");
         }
-        HistoryClaim theirs = caller.history();
+        TimelineClaim theirs = caller.history();
         if (!cluster.acceptsPeers(caller)) {
             return Status.UNAVAILABLE.withDescription("the server does not run as a member yet; see its log");
         }
@@ -123,15 +123,15 @@ public class Handshake {
             cluster.metOtherCluster(caller.fromUrls());
             return mismatch("%s: this is %x, not %x", CLUSTER_MISMATCH, clusterId, caller.clusterId());
         }
-        HistoryClaim own = cluster.history();
-        if (HistoryClaim.relation(own, theirs) == HistoryClaim.Relation.OTHER) {
+        TimelineClaim own = cluster.history();
+        if (TimelineClaim.relation(own, theirs) == TimelineClaim.Relation.OTHER) {
             return refuseOtherHistory(caller, own);
         }
         if ((own == null || theirs == null) && cluster.wasDropped(caller.from())) {
             cluster.metOtherCluster(caller.fromUrls());
             return mismatch(
                     "%s: member %x was forced into a new cluster; compare the two with metastore inspect before you move either aside",
-                    HistoryGate.MISMATCH, self);
+                    TimelineGate.MISMATCH, self);
         }
         if (reportsRemovalTo(caller, own)) {
             return Status.PERMISSION_DENIED.withDescription(REMOVED);
@@ -170,7 +170,7 @@ public class Handshake {
         return cluster.isAlone() && !cluster.wasRemoved(caller);
     }
 
-    private Status refuseOtherHistory(PeerHeaders caller, @Nullable HistoryClaim own) {
+    private Status refuseOtherHistory(PeerHeaders caller, @Nullable TimelineClaim own) {
         cluster.metOtherCluster(caller.fromUrls());
         if (own != null && own.committed() && caller.to() == self && caller.toHasServed()) {
             // A sole initial member that has lost its data learns of it only from this caller.
@@ -178,7 +178,7 @@ public class Handshake {
         }
         return mismatch(
                 "%s: member %x has %s, and member %x has %s; compare them with metastore inspect before you move either aside",
-                HistoryGate.MISMATCH, self, own, caller.from(), caller.history());
+                TimelineGate.MISMATCH, self, own, caller.from(), caller.history());
     }
 
     /**
@@ -187,8 +187,8 @@ public class Handshake {
      * is committed. It then reports to any caller of that history, even one that has dialed its predecessor at this
      * address.
      */
-    private boolean reportsRemovalTo(PeerHeaders caller, @Nullable HistoryClaim own) {
-        HistoryClaim theirs = caller.history();
+    private boolean reportsRemovalTo(PeerHeaders caller, @Nullable TimelineClaim own) {
+        TimelineClaim theirs = caller.history();
         if (!refused.contains(caller.from())) {
             return false;
         }

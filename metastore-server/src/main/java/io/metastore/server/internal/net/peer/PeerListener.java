@@ -74,7 +74,7 @@ final class PeerListener implements AutoCloseable {
     private final Target target;
     private final PeerDialer dialer;
     private final RejectedConnections rejected;
-    private final HistoryGate histories;
+    private final TimelineGate histories;
     private final Map<InboundStream.Wire, Caller> streams = new ConcurrentHashMap<>();
     /** All framed connections, which gRPC's shutdown does not close. */
     private final ChannelGroup framed = new DefaultChannelGroup("framed", ImmediateEventExecutor.INSTANCE, true);
@@ -87,7 +87,7 @@ final class PeerListener implements AutoCloseable {
             Handshake handshake,
             long maxUnansweredBytes,
             ClusterView cluster,
-            HistoryGate histories,
+            TimelineGate histories,
             PeerDialer dialer,
             Target target) {
         this.dialer = dialer;
@@ -252,7 +252,7 @@ final class PeerListener implements AutoCloseable {
         Set<Long> others = histories.compareAgain();
         streams.forEach((wire, caller) -> {
             if (others.contains(caller.member())) {
-                wire.close(Status.FAILED_PRECONDITION.withDescription(HistoryGate.MISMATCH));
+                wire.close(Status.FAILED_PRECONDITION.withDescription(TimelineGate.MISMATCH));
             }
         });
     }

@@ -68,7 +68,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** The shared loop. */
     private final PeerLoop loop;
 
-    private final HistoryGate histories;
+    private final TimelineGate histories;
     private final Handshake handshake;
     private final PeerListener listener;
     private final PeerAddresses addresses = new PeerAddresses();
@@ -91,8 +91,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         this.cluster = cluster;
         this.loops = new PeerLoops(settings.threadPrefix(), cores);
         this.loop = loops.shared();
-        this.histories = new HistoryGate(cluster::history);
-        handlers.put(HistoryGate.ANNOUNCE, this::announced);
+        this.histories = new TimelineGate(cluster::history);
+        handlers.put(TimelineGate.ANNOUNCE, this::announced);
         this.handshake = new Handshake(settings.clusterId(), settings.memberId(), settings.advertised(), cluster);
         this.listener = new PeerListener(
                 handshake,
@@ -285,15 +285,15 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** Runs on the link's event loop, so that the latest claim arrives last. A link that is down announces once it is up. */
     private void announce(long member) {
         if (historyChanged && connectedFor(member) != null) {
-            HistoryClaim claim = cluster.history();
+            TimelineClaim claim = cluster.history();
             byte[] body = (claim == null ? "" : claim.encode()).getBytes(StandardCharsets.US_ASCII);
-            var unused = call(member, HistoryGate.ANNOUNCE, body, settings.electionTimeout());
+            var unused = call(member, TimelineGate.ANNOUNCE, body, settings.electionTimeout());
         }
     }
 
     private void announced(long from, byte[] body, Reply reply) {
         histories.announced(
-                from, body.length == 0 ? null : HistoryClaim.decode(new String(body, StandardCharsets.US_ASCII)));
+                from, body.length == 0 ? null : TimelineClaim.decode(new String(body, StandardCharsets.US_ASCII)));
         reply.answered(Frame.EMPTY);
         listener.compareHistories();
     }
@@ -395,7 +395,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         /** A clone of a machine has the original's flags, and only this keeps it from requesting votes and sending entries. */
         private void send(
                 long member, String method, byte[] body, boolean withEntries, long timeoutMillis, Reply reply) {
-            if (called || !HistoryGate.CHANGING.contains(method)) {
+            if (called || !TimelineGate.CHANGING.contains(method)) {
                 PeerNetwork.this.call(member, method, body, withEntries, timeoutMillis, reply);
             } else {
                 reply.failed(new PeerException(PeerException.Kind.NOT_SENT, "no member has connected to this one"));

@@ -8,7 +8,7 @@ import static io.metastore.server.config.Subcommands.writeOut;
 import io.metastore.internal.json.JsonText;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.StopMark;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ final class InspectCommand {
     }
 
     private static Map<String, Object> fields(StoppedMember member) {
-        HistoryClaim claim = member.history();
+        TimelineClaim claim = member.history();
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", member.name());
         fields.put("member", Long.toHexString(member.identity().memberId()));

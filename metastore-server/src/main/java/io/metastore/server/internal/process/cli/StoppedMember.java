@@ -6,8 +6,8 @@ import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
-import io.metastore.server.internal.member.HistoryFile;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.member.TimelineFile;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.replication.Applier;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 record StoppedMember(
         Identity identity,
         String name,
-        @Nullable HistoryClaim history,
+        @Nullable TimelineClaim history,
         long term,
         long lastIndex,
         long appliedIndex,
@@ -168,13 +168,13 @@ record StoppedMember(
                 : KvEngine.excerpt(Applier.stateIn(raft.snapshot().orElseThrow()));
     }
 
-    private static @Nullable HistoryClaim historyOf(Path member, MemberStore members) throws StartException {
-        HistoryClaim claim = new HistoryFile(member.resolve("history")).read();
+    private static @Nullable TimelineClaim historyOf(Path member, MemberStore members) throws StartException {
+        TimelineClaim claim = new TimelineFile(member.resolve("history")).read();
         return claim != null && claim.committed()
                 ? claim
                 : members.levels()
                         .history()
-                        .map(known -> new HistoryClaim(known, true))
+                        .map(known -> new TimelineClaim(known, true))
                         .orElse(null);
     }
 }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.internal.process.cli.OfflineCommand;
-import io.metastore.storage.internal.ReadLimit;
+import io.metastore.storage.internal.AllocationLimit;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -82,11 +82,11 @@ class RecordedImportTest {
         try (var segments = Files.list(directory.resolve("3.6.5/m0/member/wal"));
                 var wal = new RandomAccessFile(
                         segments.sorted().findFirst().orElseThrow().toFile(), "rw")) {
-            wal.writeLong(Long.reverseBytes(ReadLimit.BYTES + 1L));
-            wal.setLength(2L * ReadLimit.BYTES);
+            wal.writeLong(Long.reverseBytes(AllocationLimit.BYTES + 1L));
+            wal.setLength(2L * AllocationLimit.BYTES);
         }
 
-        assertThat(check("3.6.5/m0", 1)).contains("a record in ", "the limit is " + ReadLimit.BYTES);
+        assertThat(check("3.6.5/m0", 1)).contains("a record in ", "the limit is " + AllocationLimit.BYTES);
     }
 
     private static void replace(Path file, String text, String replacement) throws IOException {

@@ -3,7 +3,7 @@ package io.metastore.server.internal.features.backup.continuous;
 import com.google.common.io.ByteStreams;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Upload;
-import io.metastore.storage.internal.ReadLimit;
+import io.metastore.storage.internal.AllocationLimit;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -196,7 +196,8 @@ final class Increment {
                     if (length > bodyBytes - offset - ENTRY_HEADER_BYTES) {
                         throw new IOException(file + ": an entry reaches past the end of the file");
                     }
-                    AppliedEntry entry = new AppliedEntry(position, read(in, ReadLimit.checked(length, "an entry")));
+                    AppliedEntry entry =
+                            new AppliedEntry(position, read(in, AllocationLimit.checked(length, "an entry")));
                     offset += ENTRY_HEADER_BYTES + entry.data().remaining();
                     if (!visitor.visit(entry)) {
                         return;

@@ -1,7 +1,7 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.api.log.History;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Optional;
@@ -9,10 +9,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which {@link HistoryClaim} this member presents and stores, and which history ID it proposes. All I/O goes
- * through the {@link Host}, so that a simulation can run it. {@link HistoryDriver} runs it in a server. Thread-safe.
+ * Decides which {@link TimelineClaim} this member presents and stores, and which history ID it proposes. All I/O goes
+ * through the {@link Host}, so that a simulation can run it. {@link TimelineDriver} runs it in a server. Thread-safe.
  */
-class HistoryKeeper {
+class TimelineKeeper {
 
     /** The member that the keeper runs in. Only {@link #write} may block. */
     interface Host {
@@ -29,7 +29,7 @@ class HistoryKeeper {
         long epochSeconds();
 
         /** Durably replaces the history file, or deletes it for null. */
-        void write(@Nullable HistoryClaim claim) throws IOException;
+        void write(@Nullable TimelineClaim claim) throws IOException;
     }
 
     /**
@@ -62,29 +62,29 @@ class HistoryKeeper {
     private final boolean founder;
 
     /** The claim of this start, to which {@link #claim} returns if its log is truncated. */
-    private final @Nullable HistoryClaim initial;
+    private final @Nullable TimelineClaim initial;
 
     private final @Nullable History forced;
-    private volatile @Nullable HistoryClaim claim;
+    private volatile @Nullable TimelineClaim claim;
     private volatile boolean caughtUp;
 
     /** The content of the file. Written under this object's lock. */
-    private volatile @Nullable HistoryClaim stored;
+    private volatile @Nullable TimelineClaim stored;
 
     /** @param inFile the content of the history file; null unless {@link Start#hasValidFile} */
-    HistoryKeeper(Host host, Start start, @Nullable HistoryClaim inFile) {
+    TimelineKeeper(Host host, Start start, @Nullable TimelineClaim inFile) {
         this.host = host;
         this.founder = start.founder;
         if (start.empty) {
-            initial = HistoryClaim.pending(0);
+            initial = TimelineClaim.pending(0);
         } else if (start.directoryAtLevel) {
             initial = inFile;
         } else {
-            initial = start.restored ? HistoryClaim.pending(host.revision()) : null;
+            initial = start.restored ? TimelineClaim.pending(host.revision()) : null;
         }
         stored = inFile;
         forced = start.forces && (start.directoryAtLevel || start.restored) ? successor() : null;
-        claim = forced == null ? initial : new HistoryClaim(forced, true);
+        claim = forced == null ? initial : new TimelineClaim(forced, true);
     }
 
     private History successor() {
@@ -94,19 +94,19 @@ class HistoryKeeper {
         }
         // The time also exceeds the generation of an entry that is not applied yet.
         return newHistory(Math.max(known.getGeneration() + 1, host.epochSeconds()), 0).toBuilder()
-                .setForcedFrom(HistoryClaim.firstId(known))
+                .setForcedFrom(TimelineClaim.firstId(known))
                 .build();
     }
 
     /** Null below feature level 4. */
     @Nullable
-    HistoryClaim claim() {
+    TimelineClaim claim() {
         return claim;
     }
 
     /** Whether this is an initial member whose log has no history ID yet. */
     boolean isEmptyFounder() {
-        HistoryClaim now = claim;
+        TimelineClaim now = claim;
         return founder && now != null && now.isEmpty();
     }
 
@@ -127,7 +127,7 @@ class HistoryKeeper {
 
     /** The history to propose in a member's first entries. If m1 and m2 each propose one, the first in the log wins. */
     Optional<History> founding() {
-        HistoryClaim now = claim;
+        TimelineClaim now = claim;
         if (now == null || now.committed() || host.isJoining() || !lacksHistory()) {
             return Optional.empty();
         }
@@ -171,7 +171,7 @@ class HistoryKeeper {
         if (caughtUp) {
             return adopt(committedClaim());
         }
-        HistoryClaim first = initial;
+        TimelineClaim first = initial;
         if (first == null || !isPending()) {
             return false;
         }
@@ -182,15 +182,15 @@ class HistoryKeeper {
         }
         History applied = host.applied().history;
         if (applied != null) {
-            return adopt(new HistoryClaim(applied, true));
+            return adopt(new TimelineClaim(applied, true));
         }
         // If all members crash when m1 has stored the ID and m2 has only logged it, m1 may have to elect m2. It does so
         // only if m2 presents that ID.
         return present(
-                firstInLog.get().map(logged -> new HistoryClaim(logged, false)).orElse(first));
+                firstInLog.get().map(logged -> new TimelineClaim(logged, false)).orElse(first));
     }
 
-    private boolean adopt(@Nullable HistoryClaim next) throws IOException {
+    private boolean adopt(@Nullable TimelineClaim next) throws IOException {
         if (!Objects.equals(stored, next)) {
             host.write(next);
             stored = next;
@@ -198,20 +198,20 @@ class HistoryKeeper {
         return present(next);
     }
 
-    private boolean present(@Nullable HistoryClaim next) {
+    private boolean present(@Nullable TimelineClaim next) {
         boolean changed = !Objects.equals(claim, next);
         claim = next;
         return changed;
     }
 
     /** A directory below level 4 makes no claim, because its next start would not trust the file. */
-    private @Nullable HistoryClaim committedClaim() {
+    private @Nullable TimelineClaim committedClaim() {
         Applied applied = host.applied();
-        return applied.history != null && applied.directoryAtLevel ? new HistoryClaim(applied.history, true) : null;
+        return applied.history != null && applied.directoryAtLevel ? new TimelineClaim(applied.history, true) : null;
     }
 
     private boolean isPending() {
-        HistoryClaim now = claim;
+        TimelineClaim now = claim;
         return now != null && !now.committed();
     }
 

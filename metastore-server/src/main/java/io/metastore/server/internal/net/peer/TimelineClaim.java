@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param history until it is committed, the ID is that of an entry in the member's log, or 0
  * @param committed false from a member's first start until it has stored the committed ID
  */
-public record HistoryClaim(History history, boolean committed) {
+public record TimelineClaim(History history, boolean committed) {
     /** How far a member can trust a peer. */
     enum Relation {
         SAME,
@@ -20,12 +20,12 @@ public record HistoryClaim(History history, boolean committed) {
     }
 
     /** The claim of a member that starts without data, or with a snapshot of this revision. */
-    public static HistoryClaim pending(long restoredRevision) {
-        return new HistoryClaim(
+    public static TimelineClaim pending(long restoredRevision) {
+        return new TimelineClaim(
                 History.newBuilder().setRestoredRevision(restoredRevision).build(), false);
     }
 
-    static Relation relation(@Nullable HistoryClaim own, @Nullable HistoryClaim peer) {
+    static Relation relation(@Nullable TimelineClaim own, @Nullable TimelineClaim peer) {
         if (own == null || peer == null) {
             return Relation.SAME;
         }
@@ -70,12 +70,12 @@ public record HistoryClaim(History history, boolean committed) {
     }
 
     /** Reverses {@link #encode}, or throws {@link IllegalArgumentException}. */
-    public static HistoryClaim decode(String text) {
+    public static TimelineClaim decode(String text) {
         String[] fields = text.split(",", -1);
         if (fields.length != 5 || !(fields[0].equals("committed") || fields[0].equals("pending"))) {
             throw new IllegalArgumentException("malformed history identity");
         }
-        return new HistoryClaim(
+        return new TimelineClaim(
                 History.newBuilder()
                         .setId(Long.parseUnsignedLong(fields[1], 16))
                         .setGeneration(Long.parseLong(fields[2]))

@@ -8,7 +8,7 @@ import io.metastore.raft.RaftNode;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.PeerStatus;
 import io.metastore.storage.cluster.FeatureLevel;
@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects {@link HistoryKeeper} to the state, the log, the history file and the peers. Thread-safe. */
-public final class HistoryDriver {
+/** Connects {@link TimelineKeeper} to the state, the log, the history file and the peers. Thread-safe. */
+public final class TimelineDriver {
     public static final Duration INTERVAL = Duration.ofMillis(100);
-    private static final Logger LOG = LoggerFactory.getLogger(HistoryDriver.class);
+    private static final Logger LOG = LoggerFactory.getLogger(TimelineDriver.class);
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
     /** A new history has its ID in the first entry with commands. Only entries of failed elections precede it. */
@@ -39,7 +39,7 @@ public final class HistoryDriver {
 
     private final StateMachine state;
     private final long self;
-    private final HistoryKeeper keeper;
+    private final TimelineKeeper keeper;
 
     /** Confined to the worker's jobs. */
     private String loggedFailure = "";
@@ -50,35 +50,35 @@ public final class HistoryDriver {
      * @param restored whether this is the first start after a restore
      * @param forces whether this start forces a new cluster
      */
-    HistoryDriver(DataDirectory data, StateMachine state, Bootstrap bootstrap, boolean restored, boolean forces)
+    TimelineDriver(DataDirectory data, StateMachine state, Bootstrap bootstrap, boolean restored, boolean forces)
             throws StartException {
         this.state = state;
         this.self = bootstrap.identity().memberId();
-        HistoryFile file = new HistoryFile(data.history());
-        HistoryKeeper.Start start = new HistoryKeeper.Start(
+        TimelineFile file = new TimelineFile(data.history());
+        TimelineKeeper.Start start = new TimelineKeeper.Start(
                 !bootstrap.founders().isEmpty(),
                 state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft()),
                 data.isFounded() && Identity.levelOf(data) >= FeatureLevel.HISTORY_IDENTITY,
                 restored,
                 forces);
-        this.keeper = new HistoryKeeper(new Host(state, self, file), start, start.hasValidFile() ? file.read() : null);
+        this.keeper = new TimelineKeeper(new Host(state, self, file), start, start.hasValidFile() ? file.read() : null);
     }
 
     /** Null below feature level 4. */
     @Nullable
-    HistoryClaim claim() {
+    TimelineClaim claim() {
         return keeper.claim();
     }
 
     /** Whether this history began with a force. */
     public boolean isForced() {
-        HistoryClaim now = claim();
+        TimelineClaim now = claim();
         return now != null && now.history().getForcedFrom() != 0;
     }
 
     /** Whether this history began with a restore. */
     public boolean isRestored() {
-        HistoryClaim now = claim();
+        TimelineClaim now = claim();
         return now != null && now.history().getRestoredRevision() != 0;
     }
 
@@ -87,7 +87,7 @@ public final class HistoryDriver {
         return precedesForce(state, claim());
     }
 
-    static boolean precedesForce(StateMachine state, @Nullable HistoryClaim claim) {
+    static boolean precedesForce(StateMachine state, @Nullable TimelineClaim claim) {
         long applied =
                 state.members().levels().history().map(History::getGeneration).orElse(0L);
         return claim != null
@@ -107,12 +107,12 @@ public final class HistoryDriver {
 
     /** The commands that give a forced cluster its own history. */
     public List<Command> forcingCommands() {
-        return keeper.forced().map(HistoryDriver::proposalOf).stream().toList();
+        return keeper.forced().map(TimelineDriver::proposalOf).stream().toList();
     }
 
     /** The commands to add to a member's first entries. */
     public List<Command> foundingCommands() {
-        return keeper.founding().map(HistoryDriver::proposalOf).stream().toList();
+        return keeper.founding().map(TimelineDriver::proposalOf).stream().toList();
     }
 
     /** Stores the committed history ID. Call it once the member has applied all committed entries, and before it serves. */
@@ -194,12 +194,12 @@ public final class HistoryDriver {
                 LevelRecord.newBuilder().setHistory(history).build());
     }
 
-    private record Host(StateMachine state, long self, HistoryFile file) implements HistoryKeeper.Host {
+    private record Host(StateMachine state, long self, TimelineFile file) implements TimelineKeeper.Host {
 
         @Override
-        public HistoryKeeper.Applied applied() {
+        public TimelineKeeper.Applied applied() {
             Levels levels = state.members().levels();
-            return new HistoryKeeper.Applied(
+            return new TimelineKeeper.Applied(
                     levels.history().orElse(null),
                     levels.level() >= FeatureLevel.HISTORY_IDENTITY,
                     levels.profile(self)
@@ -228,7 +228,7 @@ public final class HistoryDriver {
         }
 
         @Override
-        public void write(@Nullable HistoryClaim claim) throws IOException {
+        public void write(@Nullable TimelineClaim claim) throws IOException {
             file.write(claim);
             if (claim != null && claim.committed()) {
                 LOG.info(

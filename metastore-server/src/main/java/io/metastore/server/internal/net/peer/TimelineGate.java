@@ -1,6 +1,6 @@
 package io.metastore.server.internal.net.peer;
 
-import io.metastore.server.internal.net.peer.HistoryClaim.Relation;
+import io.metastore.server.internal.net.peer.TimelineClaim.Relation;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the peers' histories with this member's. Thread-safe. */
-final class HistoryGate {
+final class TimelineGate {
     /** The method by which a member reports a new claim on an open connection. */
     static final String ANNOUNCE = "History";
 
@@ -24,26 +24,26 @@ final class HistoryGate {
 
     private static final int MAX_MISMATCHES = 64;
 
-    private final Supplier<@Nullable HistoryClaim> own;
+    private final Supplier<@Nullable TimelineClaim> own;
 
     /** The latest claims of the connected peers. */
-    private final Map<Long, HistoryClaim> claims = new ConcurrentHashMap<>();
+    private final Map<Long, TimelineClaim> claims = new ConcurrentHashMap<>();
 
     private final Set<Long> unproven = ConcurrentHashMap.newKeySet();
     private final Map<Long, Long> mismatchNanos = new ConcurrentHashMap<>();
 
-    HistoryGate(Supplier<@Nullable HistoryClaim> own) {
+    TimelineGate(Supplier<@Nullable TimelineClaim> own) {
         this.own = own;
     }
 
     /** Records the claim of a peer that passed the handshake. */
-    void connected(long member, @Nullable HistoryClaim claim) {
+    void connected(long member, @Nullable TimelineClaim claim) {
         disconnected(member);
         mismatchNanos.remove(member);
         if (claim != null) {
             claims.put(member, claim);
         }
-        if (HistoryClaim.relation(own.get(), claim) != Relation.SAME) {
+        if (TimelineClaim.relation(own.get(), claim) != Relation.SAME) {
             unproven.add(member);
         }
     }
@@ -53,7 +53,7 @@ final class HistoryGate {
         unproven.remove(member);
     }
 
-    void announced(long member, @Nullable HistoryClaim claim) {
+    void announced(long member, @Nullable TimelineClaim claim) {
         if (claim == null) {
             disconnected(member);
         } else {
@@ -68,7 +68,7 @@ final class HistoryGate {
     Set<Long> compareAgain() {
         Set<Long> others = new HashSet<>();
         claims.forEach((member, claim) -> {
-            Relation relation = HistoryClaim.relation(own.get(), claim);
+            Relation relation = TimelineClaim.relation(own.get(), claim);
             if (relation == Relation.SAME) {
                 unproven.remove(member);
             } else if (relation == Relation.OTHER) {

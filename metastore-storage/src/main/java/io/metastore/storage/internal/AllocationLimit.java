@@ -3,11 +3,11 @@ package io.metastore.storage.internal;
 import java.io.IOException;
 
 /** Bounds what a length field in a file can make a reader allocate, because one damaged field could exhaust the heap. */
-public final class ReadLimit {
+public final class AllocationLimit {
     /** Leaves room for the copies that parsing makes. It is three times the largest request that the same heap admits. */
     public static final int BYTES = (int) Math.min(Runtime.getRuntime().maxMemory() / 8, Integer.MAX_VALUE - 8);
 
-    private ReadLimit() {}
+    private AllocationLimit() {}
 
     /** Returns the length of a part, if it may be read into memory. */
     public static int checked(long bytes, Object part) throws IOException {

@@ -2,17 +2,17 @@ package io.metastore.server.internal.net.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.server.internal.net.peer.HistoryClaim.Relation;
+import io.metastore.server.internal.net.peer.TimelineClaim.Relation;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class HistoryGateTest {
-    private static final HistoryClaim EMPTY = HistoryClaim.pending(0);
-    private static final HistoryClaim A = HistoryClaim.decode("committed,a,1,0,0");
-    private static final HistoryClaim B = HistoryClaim.decode("committed,b,1,0,0");
+class TimelineGateTest {
+    private static final TimelineClaim EMPTY = TimelineClaim.pending(0);
+    private static final TimelineClaim A = TimelineClaim.decode("committed,a,1,0,0");
+    private static final TimelineClaim B = TimelineClaim.decode("committed,b,1,0,0");
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -33,16 +33,16 @@ class HistoryGateTest {
             empty calls restored      | pending,0,0,7,0   | pending,b,1,0,0   | UNPROVEN
             """)
     void relations(String scenario, @Nullable String own, @Nullable String peer, Relation expected) {
-        assertThat(HistoryClaim.relation(decode(own), decode(peer))).isEqualTo(expected);
+        assertThat(TimelineClaim.relation(decode(own), decode(peer))).isEqualTo(expected);
     }
 
-    private static @Nullable HistoryClaim decode(@Nullable String text) {
-        return text == null ? null : HistoryClaim.decode(text);
+    private static @Nullable TimelineClaim decode(@Nullable String text) {
+        return text == null ? null : TimelineClaim.decode(text);
     }
 
     @Test
     void emptyPeerMayFetchASnapshotButNotLeadUntilItAnnouncesTheHistory() {
-        HistoryGate gate = new HistoryGate(() -> A);
+        TimelineGate gate = new TimelineGate(() -> A);
         gate.connected(2, EMPTY);
         assertThat(gate.allows(2, "GetFile")).isTrue();
         for (String method : new String[] {"RequestVote", "AppendEntries", "InstallSnapshot", "TimeoutNow"}) {
@@ -56,8 +56,8 @@ class HistoryGateTest {
 
     @Test
     void storingAnIdentityKeepsFellowFoundersAndDropsOtherHistories() {
-        AtomicReference<HistoryClaim> own = new AtomicReference<>(EMPTY);
-        HistoryGate gate = new HistoryGate(own::get);
+        AtomicReference<TimelineClaim> own = new AtomicReference<>(EMPTY);
+        TimelineGate gate = new TimelineGate(own::get);
         gate.connected(2, EMPTY);
         gate.connected(3, A);
 
@@ -69,9 +69,9 @@ class HistoryGateTest {
 
     @Test
     void forcedHistoryKeepsItsOriginWhenEncoded() {
-        HistoryClaim forced = HistoryClaim.decode("committed,f,9,0,a");
+        TimelineClaim forced = TimelineClaim.decode("committed,f,9,0,a");
 
-        assertThat(HistoryClaim.decode(forced.encode())).isEqualTo(forced);
-        assertThat(HistoryClaim.firstId(forced.history())).isEqualTo(0xa);
+        assertThat(TimelineClaim.decode(forced.encode())).isEqualTo(forced);
+        assertThat(TimelineClaim.firstId(forced.history())).isEqualTo(0xa);
     }
 }

@@ -3,29 +3,29 @@ package io.metastore.server.internal.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.log.History;
-import io.metastore.server.internal.member.HistoryKeeper.Applied;
-import io.metastore.server.internal.member.HistoryKeeper.Start;
-import io.metastore.server.internal.net.peer.HistoryClaim;
+import io.metastore.server.internal.member.TimelineKeeper.Applied;
+import io.metastore.server.internal.member.TimelineKeeper.Start;
+import io.metastore.server.internal.net.peer.TimelineClaim;
 import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The cases that the simulation lacks: entries that are logged but not applied, restores, and data below level 4. */
-class HistoryKeeperTest {
-    private static final HistoryClaim A = HistoryClaim.decode("committed,a,1,0,0");
+class TimelineKeeperTest {
+    private static final TimelineClaim A = TimelineClaim.decode("committed,a,1,0,0");
     private final FakeHost host = new FakeHost();
 
     @Test
     void initialMemberPresentsALoggedIdButStoresOnlyAnAppliedOne() throws IOException {
-        HistoryKeeper keeper = new HistoryKeeper(host, new Start(true, true, false, false, false), null);
+        TimelineKeeper keeper = new TimelineKeeper(host, new Start(true, true, false, false, false), null);
         keeper.store();
 
         assertThat(keeper.follow(() -> Optional.of(A.history()))).isTrue();
-        assertThat(keeper.claim()).isEqualTo(new HistoryClaim(A.history(), false));
-        assertThat(host.file).isEqualTo(HistoryClaim.pending(0));
+        assertThat(keeper.claim()).isEqualTo(new TimelineClaim(A.history(), false));
+        assertThat(host.file).isEqualTo(TimelineClaim.pending(0));
 
         assertThat(keeper.follow(Optional::empty)).as("the log was truncated").isTrue();
-        assertThat(keeper.claim()).isEqualTo(HistoryClaim.pending(0));
+        assertThat(keeper.claim()).isEqualTo(TimelineClaim.pending(0));
 
         host.applied = new Applied(A.history(), true, true);
         assertThat(keeper.follow(Optional::empty)).isTrue();
@@ -34,7 +34,7 @@ class HistoryKeeperTest {
 
     @Test
     void addedMemberIgnoresAReplayedIdUntilItHasCaughtUp() throws IOException {
-        HistoryKeeper keeper = new HistoryKeeper(host, new Start(false, true, false, false, false), null);
+        TimelineKeeper keeper = new TimelineKeeper(host, new Start(false, true, false, false, false), null);
         host.applied = new Applied(A.history(), true, true);
 
         assertThat(keeper.follow(Optional::empty)).isFalse();
@@ -47,17 +47,17 @@ class HistoryKeeperTest {
     @Test
     void restoredMemberClaimsAndProposesItsRevision() {
         host.revision = 7;
-        HistoryKeeper keeper = new HistoryKeeper(host, new Start(false, false, false, true, false), null);
+        TimelineKeeper keeper = new TimelineKeeper(host, new Start(false, false, false, true, false), null);
 
-        assertThat(keeper.claim()).isEqualTo(HistoryClaim.pending(7));
+        assertThat(keeper.claim()).isEqualTo(TimelineClaim.pending(7));
         assertThat(keeper.founding().map(History::getRestoredRevision)).contains(7L);
     }
 
     @Test
     void oldDataGetsAHistoryOnceItsClusterAndDirectoryHaveLevel4() throws IOException {
-        host.file = HistoryClaim.decode("committed,b,1,0,0");
+        host.file = TimelineClaim.decode("committed,b,1,0,0");
         host.applied = new Applied(null, false, false);
-        HistoryKeeper keeper = new HistoryKeeper(host, new Start(true, false, false, false, false), null);
+        TimelineKeeper keeper = new TimelineKeeper(host, new Start(true, false, false, false, false), null);
         keeper.store();
         keeper.caughtUp();
         assertThat(host.file).as("the stale file").isNull();
@@ -75,10 +75,10 @@ class HistoryKeeperTest {
         assertThat(host.file).isEqualTo(A);
     }
 
-    private static final class FakeHost implements HistoryKeeper.Host {
+    private static final class FakeHost implements TimelineKeeper.Host {
         Applied applied = new Applied(null, true, true);
         long revision = 1;
-        HistoryClaim file;
+        TimelineClaim file;
 
         @Override
         public Applied applied() {
@@ -106,7 +106,7 @@ class HistoryKeeperTest {
         }
 
         @Override
-        public void write(HistoryClaim claim) {
+        public void write(TimelineClaim claim) {
             file = claim;
         }
     }

@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
  * The last entry that this member has ever applied. The state machine cannot tell: a crash, or any restart of an in-memory
  * state, returns it to an earlier entry. Its {@link HintFile} is ignored unless the log has the entry. Thread-safe.
  */
-public final class AppliedMark {
+public final class AppliedHint {
     private static final int BYTES = 3 * Long.BYTES;
 
     /** An applied entry, with a term by which it was committed. */
@@ -20,7 +20,7 @@ public final class AppliedMark {
     private final HintFile file;
     private volatile Entry last;
 
-    public AppliedMark(Path path, SegmentedLog entries, Executor later) {
+    public AppliedHint(Path path, SegmentedLog entries, Executor later) {
         file = new HintFile(path, later, this::encode);
         last = file.read()
                 .filter(bytes -> bytes.remaining() == BYTES)

@@ -171,7 +171,7 @@ public final class PlacementDriver {
         BootstrapStep step = loop.run(first, placement, "waiting for the cluster to list this server");
         if (step instanceof Exit refusal) {
             if (forced) {
-                data.marks().noteForce(true, config.advertisePeerUrls());
+                data.marks().noteForce(true);
             } else {
                 onRemoved.run();
             }

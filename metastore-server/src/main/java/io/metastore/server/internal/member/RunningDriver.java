@@ -228,7 +228,7 @@ public final class RunningDriver {
      */
     private void allowForceAgain() {
         try {
-            data.marks().noteForce(false, List.of());
+            data.marks().noteForce(false);
             LOG.warn("this member was removed before the force; start it with --force-new-cluster once more");
         } catch (IOException failure) {
             LOG.warn("cannot delete the mark of the force file={}", data.marks().forceFile(), failure);

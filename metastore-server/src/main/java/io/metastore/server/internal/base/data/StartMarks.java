@@ -3,12 +3,9 @@ package io.metastore.server.internal.base.data;
 import io.metastore.storage.internal.AtomicFile;
 import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.List;
 
 /**
  * The files {@code member/new}, {@code member/imported}, {@code member/forced} and {@code member/secret-required}, which tell a start what earlier
@@ -87,18 +84,18 @@ public final class StartMarks {
     /** Whether the previous start had {@code --force-new-cluster}. A copy at another path can be forced at once. */
     public boolean hasSeenForce() throws IOException {
         Path file = forceFile();
-        // The URLs do not count, because a pod can restart with a new address.
+        // Earlier releases wrote the peer URLs between the brackets.
         return Files.exists(file)
                 && new String(Files.readAllBytes(file), StandardCharsets.UTF_8).startsWith(member.toRealPath() + " [");
     }
 
     /** Durably records whether this start has {@code --force-new-cluster}. */
-    public void noteForce(boolean set, List<URI> peerUrls) throws IOException {
-        if (set ? isForcedAt(peerUrls) : !Files.deleteIfExists(forceFile())) {
+    public void noteForce(boolean set) throws IOException {
+        if (set ? hasSeenForce() : !Files.deleteIfExists(forceFile())) {
             return;
         }
         if (set) {
-            AtomicFile.replace(forceFile(), placeOf(peerUrls));
+            AtomicFile.replace(forceFile(), (member.toRealPath() + " []\n").getBytes(StandardCharsets.UTF_8));
         }
         Fsync.force(member);
     }
@@ -106,14 +103,5 @@ public final class StartMarks {
     /** The file that exists if the latest start had {@code --force-new-cluster}. */
     public Path forceFile() {
         return member.resolve("forced");
-    }
-
-    private boolean isForcedAt(List<URI> peerUrls) throws IOException {
-        return Files.exists(forceFile()) && Arrays.equals(Files.readAllBytes(forceFile()), placeOf(peerUrls));
-    }
-
-    /** Release 3f7b0b58 also compares the URLs. */
-    private byte[] placeOf(List<URI> peerUrls) throws IOException {
-        return (member.toRealPath() + " " + peerUrls + "\n").getBytes(StandardCharsets.UTF_8);
     }
 }

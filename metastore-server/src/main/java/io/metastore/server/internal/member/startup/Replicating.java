@@ -135,7 +135,7 @@ final class Replicating {
             List<Command> history = identified.history().forcingCommands();
             ForcedCluster.force(raftConfig, data, cluster.seat(), applier, history);
         }
-        data.marks().noteForce(config.forceNewCluster(), config.advertisePeerUrls());
+        data.marks().noteForce(config.forceNewCluster());
         return raftConfig;
     }
 

@@ -3,7 +3,7 @@ package io.metastore.spring;
 import static java.util.Objects.requireNonNull;
 
 import io.metastore.embedded.client.MetaStoreClient;
-import java.util.stream.Stream;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aot.AotDetector;
@@ -28,9 +28,8 @@ import org.springframework.core.env.ConfigurableEnvironment;
 record Preview(boolean wantsStore, boolean hasClient, boolean needsBeans, ConfigurableEnvironment environment) {
     private static final Logger LOG = LoggerFactory.getLogger(Preview.class);
 
-    /** Exists in a test with {@code @MockitoBean} or {@code @TestBean}, which replace beans after the definitions are read. */
-    private static final String BEAN_OVERRIDES =
-            "org.springframework.test.context.bean.override.internalBeanOverridePostProcessor";
+    private static final List<Class<?>> CLIENT_SETTINGS =
+            List.of(RemoteBuilderCustomizer.class, MemberBuilderCustomizer.class, MetaStoreConnectionDetails.class);
 
     static Preview of(ConfigurableApplicationContext context) {
         if (AotDetector.useGeneratedArtifacts()) {
@@ -48,13 +47,13 @@ record Preview(boolean wantsStore, boolean hasClient, boolean needsBeans, Config
             // An annotation can have a placeholder for an imported key. Spring reports any other mistake in its own
             // pass.
             LOG.debug("the configuration classes need the imported keys", unreadable);
-            return new Preview(true, false, scratch.containsBean(BEAN_OVERRIDES), environment);
+            return new Preview(true, false, testOverridesClient(scratch), environment);
         }
         return of(scratch, environment);
     }
 
     private static Preview of(ConfigurableListableBeanFactory beans, ConfigurableEnvironment environment) {
-        boolean testChangesClient = beans.containsBean(BEAN_OVERRIDES) || hasPropertyRegistrar(beans);
+        boolean testChangesClient = testOverridesClient(beans) || hasPropertyRegistrar(beans);
         return new Preview(
                 has(beans, MetaStoreAutoConfiguration.class),
                 has(beans, MetaStoreClient.class),
@@ -65,11 +64,13 @@ record Preview(boolean wantsStore, boolean hasClient, boolean needsBeans, Config
     /** Whether the application has its own client, or beans that configure the starter's. */
     static boolean beansDefineClient(ConfigurableListableBeanFactory beans) {
         return !has(beans, MetaStoreAutoConfiguration.Client.class)
-                || Stream.of(
-                                RemoteBuilderCustomizer.class,
-                                MemberBuilderCustomizer.class,
-                                MetaStoreConnectionDetails.class)
-                        .anyMatch(type -> has(beans, type));
+                || CLIENT_SETTINGS.stream().anyMatch(type -> has(beans, type));
+    }
+
+    private static boolean testOverridesClient(ConfigurableListableBeanFactory beans) {
+        return BeanOverrides.types(beans)
+                .anyMatch(type -> MetaStoreClient.class.isAssignableFrom(type)
+                        || CLIENT_SETTINGS.stream().anyMatch(setting -> setting.isAssignableFrom(type)));
     }
 
     /** Whether a test has a {@code DynamicPropertyRegistrar}, which sets properties just before Spring creates the other beans. */

@@ -11,6 +11,7 @@ import io.metastore.embedded.client.RemoteClient;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.boot.ssl.SslBundles;
@@ -100,6 +101,29 @@ final class Connection {
                     changed.isEmpty(),
                     "the client has already connected, for an import or an early bean, but " + changed
                             + " changed afterwards; set them earlier, as in a file, an argument or @DynamicPropertySource");
+        }
+    }
+
+    /** Stops a child context whose properties name another store or login than the client that it inherits. */
+    void rejectSettingsThatTheParentOverrides() {
+        BeanFactory parent = beans.getParentBeanFactory();
+        if (parent == null
+                || !parent.containsBean(BEAN)
+                || beans.getBeanNamesForType(MetaStoreClient.class, true, false).length > 0
+                || isTrainingRun()) {
+            return;
+        }
+        Connection inherited = parent.getBean(BEAN, Connection.class);
+        if (inherited.isOpen()) {
+            Settings unset = new Settings();
+            unset.readClientProperties(Environments.copy(environment, source -> true));
+            List<String> ignored = inherited.settings.changedIn(environment).stream()
+                    .filter(unset.changedIn(environment)::contains)
+                    .toList();
+            check(
+                    ignored.isEmpty(),
+                    "a child context uses its parent's client, so " + ignored + " would have no effect;"
+                            + " define a MetaStoreClient bean in the child");
         }
     }
 

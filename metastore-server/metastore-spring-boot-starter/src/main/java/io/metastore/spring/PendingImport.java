@@ -52,6 +52,14 @@ final class PendingImport {
         }
     }
 
+    /** Actuator's conditions read the web port, but only to compare it with a management port. */
+    static void afterConditions(ConfigurableListableBeanFactory beans) {
+        if (beans.getSingleton(BEAN) instanceof PendingImport pending
+                && !pending.context.getEnvironment().containsProperty("management.server.port")) {
+            pending.reservation.lookups.remove("server.port");
+        }
+    }
+
     /** Loads the keys through the client bean, if the context still waits for them. */
     static void finish(ConfigurableListableBeanFactory beans) {
         if (beans.getSingleton(BEAN) instanceof PendingImport pending && !pending.loaded) {

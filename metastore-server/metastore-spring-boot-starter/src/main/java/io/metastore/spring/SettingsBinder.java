@@ -31,7 +31,13 @@ final class SettingsBinder extends NoUnboundElementsBindHandler {
 
     /** A sole member without a directory ignores these, if {@code temporary=true} comes from a source that overrides theirs. */
     private static final List<ConfigurationPropertyName> CLUSTER_PROPERTIES = Stream.of(
-                    "name", "members", "engine", "peer-tls.certificate", "peer-tls.key", "peer-tls.trusted-ca")
+                    "name",
+                    "members",
+                    "engine",
+                    "peer-secret",
+                    "peer-tls.certificate",
+                    "peer-tls.key",
+                    "peer-tls.trusted-ca")
             .map(SettingsBinder::name)
             .toList();
 

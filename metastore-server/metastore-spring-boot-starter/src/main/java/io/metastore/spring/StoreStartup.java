@@ -28,6 +28,8 @@ final class StoreStartup
                 !connection.isOpen() || !Preview.beansDefineClient(beans),
                 "the import has already connected without the application's MetaStore client, customizer or connection"
                         + " details; no annotation may need an imported property to define those beans");
+        connection.rejectSettingsThatTheParentOverrides();
+        PendingImport.afterConditions(beans);
         if (ClassUtils.isPresent(WEB_SERVER_FACTORY, beans.getBeanClassLoader())
                 && !Preview.hasPropertyRegistrar(beans)) {
             importBeforeWebServer(beans);

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.IntSupplier;
@@ -26,10 +27,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
@@ -38,6 +42,8 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 @Timeout(120)
 @SuppressWarnings("try") // resources are held for their effect, or closed early
@@ -261,6 +267,27 @@ class ConfigImportTest {
         assertThatThrownBy(() -> start(NeedsNumber.class, IMPORT, store(true), namespace))
                 .hasRootCauseInstanceOf(NumberFormatException.class);
         try (var app = start(NeedsNumber.class, IMPORT, store(true), namespace, "pool.min=3")) {
+            assertThat(app.getBean(Size.class).min()).isEqualTo(3);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"systemEnvironment, POOL_MIN", "systemProperties, pool.min"})
+    void variableOrSystemPropertyOverridesABadValue(String source, String name) {
+        cluster.client().put("bad/config/pool.min", "many");
+        StandardEnvironment environment = new StandardEnvironment();
+        environment
+                .getPropertySources()
+                .replace(source, new SystemEnvironmentPropertySource(source, Map.of(name, "3")));
+
+        try (var app = new SpringApplicationBuilder(Apps.Plain.class, NeedsNumber.class)
+                .web(WebApplicationType.NONE)
+                .environment(environment)
+                .run(
+                        "--spring.config.name=starter-test",
+                        "--" + IMPORT,
+                        "--" + store(true),
+                        "--metastore.namespace=bad/")) {
             assertThat(app.getBean(Size.class).min()).isEqualTo(3);
         }
     }

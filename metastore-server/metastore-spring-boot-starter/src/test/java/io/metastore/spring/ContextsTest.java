@@ -22,6 +22,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cloud.context.refresh.ContextRefresher;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.aot.AbstractAotProcessor;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.core.SpringProperties;
@@ -108,6 +109,26 @@ class ContextsTest {
                     .isInstanceOf(StartupException.class)
                     .hasMessageContaining("metastore.temporary=true");
         }
+    }
+
+    @Test
+    void childContextCannotNameAnotherStoreButNeedNotNameAny() {
+        try (var parent = start(Apps.TEMPORARY, "metastore.namespace=parent/")) {
+            assertThatThrownBy(() -> child(parent).run("--metastore.namespace=child/"))
+                    .hasMessageContaining("[metastore.namespace] would have no effect");
+
+            // Its own arguments hide the parent's.
+            try (var child = child(parent).run("--greeting=hello")) {
+                assertThat(client(child)).isSameAs(client(parent));
+            }
+        }
+    }
+
+    private static SpringApplicationBuilder child(ConfigurableApplicationContext parent) {
+        return new SpringApplicationBuilder(Service.class)
+                .web(WebApplicationType.NONE)
+                .properties("spring.config.name=starter-test")
+                .parent(parent);
     }
 
     @Test

@@ -176,6 +176,8 @@ class SettingsTest {
                 "target/${metastore.name}.etcd",
                 "engine",
                 "rocksdb",
+                "peer-secret",
+                "${SECRET}",
                 "peer-tls.trusted-ca",
                 "ca.pem");
         MetaStoreProperties plain = new Settings().read(environment(Map.of("temporary", "true"), Map.of()));

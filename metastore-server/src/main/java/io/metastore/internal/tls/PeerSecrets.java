@@ -42,7 +42,8 @@ public record PeerSecrets(Set<String> values) {
             }
             // A comment or a PEM header would otherwise become a secret that anyone can guess.
             if (!VISIBLE_ASCII.matchesAllOf(line)) {
-                throw new IllegalArgumentException(name + " has a space or a character outside ASCII" + REMEDY);
+                throw new IllegalArgumentException(
+                        name + " has a space or a character outside ASCII, or is not saved as UTF-8" + REMEDY);
             }
             if (line.length() < MIN_LENGTH) {
                 throw new IllegalArgumentException(

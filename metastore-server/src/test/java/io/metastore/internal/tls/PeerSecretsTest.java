@@ -16,8 +16,7 @@ class PeerSecretsTest {
     @ValueSource(strings = {"%s", "%s\n", "%s\r\n", "\n %s \t\n\n", "%1$s\n%1$s"})
     void lineEndingsAndEncodingsGiveTheSameSecret(String format) {
         String text = format.formatted(SECRET);
-        for (byte[] file :
-                new byte[][] {text.getBytes(UTF_8), ("\uFEFF" + text).getBytes(UTF_8), text.getBytes(UTF_16)}) {
+        for (byte[] file : new byte[][] {text.getBytes(UTF_8), ("\uFEFF" + text).getBytes(UTF_8)}) {
             assertThat(PeerSecrets.parse(TextFiles.decode(file)).values()).containsExactly(SECRET);
         }
     }
@@ -29,6 +28,8 @@ class PeerSecretsTest {
                 .hasMessageNotContaining("hunter2");
         assertThatThrownBy(() -> PeerSecrets.parse("# the secret of the production cluster\n" + SECRET))
                 .hasMessageContaining("line 1 has a space");
+        assertThatThrownBy(() -> PeerSecrets.parse(TextFiles.decode(SECRET.getBytes(UTF_16))))
+                .hasMessageContaining("UTF-8");
         assertThatThrownBy(() -> PeerSecrets.parse("\r\n")).hasMessageContaining("empty");
         assertThat(PeerSecrets.parse(SECRET).toString()).doesNotContain(SECRET);
     }

@@ -10,7 +10,7 @@
   <groupId>io.metastore.examples</groupId>
   <artifactId>scheduler</artifactId>
   <version>1</version>
-  <description>A sharded job scheduler on the starter, with a member in each instance</description>
+  <description>A job scheduler on the starter, with a member in each instance</description>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <metastore.version>0.1.0-SNAPSHOT</metastore.version>

@@ -113,6 +113,7 @@ class EmbeddedClusterTest {
         assertThat(ready("a").admin().members())
                 .filteredOn(member -> !member.learner())
                 .hasSizeGreaterThan(1);
+        assertThat(directory.resolve("a/member/only-copy")).doesNotExist();
         for (String name : peers.keySet()) {
             assertThat(valueOn(name)).isEqualTo("old");
         }
@@ -152,6 +153,20 @@ class EmbeddedClusterTest {
         try (MetaStore store = builder.start()) {
             assertThat(store.client().get("k").orElseThrow().value()).isEqualTo("new");
         }
+    }
+
+    @Test
+    void restoredMemberWaitsForASecondVoterOnlyUntilItHasServed() throws Exception {
+        Path backup = backupOf("old");
+        MetaStore.inMemory(directory.resolve("a"))
+                .cluster("a", Map.of("a", peers.get("a")))
+                .restoreFrom(backup)
+                .start()
+                .close();
+
+        running.put("a", member("a").restoreFrom(backup).startAsync());
+
+        assertThat(valueOn("a")).isEqualTo("old");
     }
 
     @Test

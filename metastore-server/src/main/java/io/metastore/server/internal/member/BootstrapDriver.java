@@ -165,6 +165,7 @@ public final class BootstrapDriver implements AutoCloseable {
     }
 
     /** Waits without a timeout, also while the continuous backup has the keys of the cluster that it would found. */
+    @SuppressWarnings("try") // the search reports through its callback
     public Decision decide(PollLoop loop, BackupSearch search)
             throws StartException, IOException, InterruptedException {
         if (!checksBackup() || !(emptyInitialMember || first instanceof Poll)) {
@@ -241,6 +242,7 @@ public final class BootstrapDriver implements AutoCloseable {
         data.close();
         restore.run();
         data = DataDirectory.open(config.dataDir());
+        data.marks().noteOnlyCopy(flags.initial().size() > 1);
         return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), false);
     }
 

@@ -8,8 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The files {@code member/new}, {@code member/imported}, {@code member/forced} and {@code member/secret-required}, which tell a start what earlier
- * starts have done. {@link StopMark} has the files that forbid a start.
+ * The files {@code member/new}, {@code member/imported}, {@code member/forced}, {@code member/only-copy} and
+ * {@code member/secret-required}, which tell a start what earlier starts have done. {@link StopMark} has the files that forbid a start.
  */
 public final class StartMarks {
     private final Path member;
@@ -62,15 +62,33 @@ public final class StartMarks {
 
     /** Durably sets the result of {@link #requiresSecret}. */
     public void noteRequiresSecret(boolean required) throws IOException {
-        if (required == requiresSecret()) {
+        set(secretFile(), required);
+    }
+
+    /** Whether the member has restored a backup for several initial members, and has not served since. */
+    public boolean isOnlyCopy() {
+        return Files.exists(onlyCopyFile());
+    }
+
+    /** Durably sets the result of {@link #isOnlyCopy}. */
+    public void noteOnlyCopy(boolean only) throws IOException {
+        set(onlyCopyFile(), only);
+    }
+
+    private void set(Path file, boolean present) throws IOException {
+        if (present == Files.exists(file)) {
             return;
         }
-        if (required) {
-            Files.createFile(secretFile());
+        if (present) {
+            Files.createFile(file);
         } else {
-            Files.delete(secretFile());
+            Files.delete(file);
         }
         Fsync.force(member);
+    }
+
+    private Path onlyCopyFile() {
+        return member.resolve("only-copy");
     }
 
     private Path secretFile() {

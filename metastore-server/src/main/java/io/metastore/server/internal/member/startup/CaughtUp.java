@@ -5,6 +5,7 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.auth.SimpleTokens;
 import io.metastore.server.internal.base.data.DataDirectory;
+import io.metastore.server.internal.base.data.StartMarks;
 import io.metastore.server.internal.member.Bootstrap;
 import io.metastore.server.internal.member.MemberAttributesPublisher;
 import io.metastore.server.internal.member.TimelineDriver;
@@ -112,18 +113,14 @@ final class CaughtUp {
      * Keeps the member that has restored the backup of a larger cluster from serving alone. Its disk would have the only copy
      * of a write. Call it once other servers can join.
      */
-    void awaitSecondVoter() throws StartException, InterruptedException {
+    void awaitSecondVoter() throws StartException, IOException, InterruptedException {
+        StartMarks marks = prepared.opened().data().marks();
         int initialMembers = context.config().initialCluster().peerUrlsByName().size();
         // After a removal or a force, the operator means the cluster to be smaller.
         boolean hasShrunk = !replica.state().members().removed().isEmpty()
                 || prepared.identified().history().isForced();
-        if (context.host().backup() == null
-                || initialMembers == 1
-                || hasShrunk
-                || !prepared.identified().history().isRestored()) {
-            return;
-        }
-        for (long polls = 1; replica.raft().isSoleVoter(); polls++) {
+        boolean waits = marks.isOnlyCopy() && context.host().backup() != null && initialMembers > 1 && !hasShrunk;
+        for (long polls = 1; waits && replica.raft().isSoleVoter(); polls++) {
             if (context.closing().isDone()) {
                 throw new StartException("closed while waiting for a second voter");
             }
@@ -131,10 +128,12 @@ final class CaughtUp {
                 throw context.exit().join();
             }
             if (polls % VOTER_POLLS_PER_LOG_LINE == 0) {
-                LOG.warn("waiting for a second voter: the backup is restored, and no other member has copied it yet");
+                LOG.warn("waiting for a second voter: the backup is restored, and no other member has copied it yet."
+                        + " Start the other members, or start this one without restoreFrom to serve alone");
             }
             Thread.sleep(VOTER_POLL_MILLIS);
         }
+        marks.noteOnlyCopy(false);
     }
 
     /** Commits this member's name and client URLs to the member list. */

@@ -13,9 +13,11 @@ import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * WAITING  RUNNING  founds: it has listened for callers, neither a member of its cluster nor its backup has data, and
  *                   each other initial member has confirmed that for the same token and member list
  *          RUNNING  joins without a leader: its cluster lists its unused identity
- *          JOINING  with auto: exactly one leader of its cluster responds
+ *          JOINING  with auto: exactly one leader of its cluster responds, and is {@link #trusted}
  *          EXITED   with new: its cluster runs, and has no unused identity for it; or a listed peer has another cluster
  * JOINING  RUNNING  that leader returns an ID
  *          WAITING  otherwise
@@ -353,8 +355,16 @@ class BootstrapMachine implements PollLoop.Rules {
     }
 
     private BootstrapStep approach(Map<URI, MemberReport> own, Set<URI> withData) {
-        List<Member> known =
-                own.values().stream().flatMap(peer -> peer.members().stream()).toList();
+        Map<URI, MemberReport> trusted = trusted(own);
+        if (trusted.isEmpty() && !own.isEmpty()) {
+            return keepWaiting(
+                    List.of(),
+                    "only the callers " + own.keySet() + " respond, and any server can call. Start a member that"
+                            + " --initial-cluster names, or add a running member to that flag");
+        }
+        List<Member> known = trusted.values().stream()
+                .flatMap(peer -> peer.members().stream())
+                .toList();
         Identity stored = disk.identity;
         if (stored != null && isUnusedIn(stored, own.values())) {
             return run(new Start(new Bootstrap(stored, List.of(), known)));
@@ -362,7 +372,11 @@ class BootstrapMachine implements PollLoop.Rules {
         List<Map.Entry<URI, MemberReport>> leaders = own.entrySet().stream()
                 .filter(peer -> peer.getValue().isLeader())
                 .toList();
-        if (leaders.isEmpty()) {
+        Optional<URI> target = leaders.stream()
+                .map(Map.Entry::getKey)
+                .filter(trusted::containsKey)
+                .findFirst();
+        if (target.isEmpty()) {
             return keepWaiting(
                     known,
                     "the members " + withData + " have data, but no leader that accepts new members. Start the other"
@@ -387,7 +401,27 @@ class BootstrapMachine implements PollLoop.Rules {
                 .setJoin(joiner.toProto())
                 .setClusterId(joiningClusterId)
                 .build();
-        return new Poll(Set.of(leaders.get(0).getKey()), request, "");
+        return new Poll(Set.of(target.get()), request, "");
+    }
+
+    /**
+     * The responses from the URLs in the flags and the stored peers, and from those that such a response lists. Only these
+     * may name this member's contacts, which receive the cluster key. A sole initial member has only its callers to go by.
+     */
+    private Map<URI, MemberReport> trusted(Map<URI, MemberReport> own) {
+        if (flags.otherInitialMembers().isEmpty()) {
+            return own;
+        }
+        Map<URI, MemberReport> trusted = new TreeMap<>();
+        Deque<URI> named = new ArrayDeque<>(urlsOf(ClusterPeers.union(flags.initial(), disk.peers)));
+        while (!named.isEmpty()) {
+            URI url = named.remove();
+            MemberReport response = own.get(url);
+            if (response != null && trusted.put(url, response) == null) {
+                named.addAll(urlsOf(response.members()));
+            }
+        }
+        return trusted;
     }
 
     /**

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.metastore.server.internal.net.peer.ClusterKey;
 import io.metastore.server.internal.net.peer.KeyExchange;
 import io.metastore.storage.internal.AtomicFile;
+import io.metastore.storage.internal.Fsync;
 import io.metastore.storage.internal.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,10 +19,12 @@ import org.slf4j.LoggerFactory;
 final class ClusterKeyFile {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterKeyFile.class);
 
+    private final Path member;
     private final Path file;
 
     ClusterKeyFile(Path dataDir) {
-        this.file = dataDir.resolve("member").resolve("cluster-key");
+        this.member = dataDir.resolve("member");
+        this.file = member.resolve("cluster-key");
     }
 
     /** An exchange with a new key, which stores nothing. */
@@ -40,7 +43,9 @@ final class ClusterKeyFile {
     }
 
     void delete() throws IOException {
-        Files.deleteIfExists(file);
+        if (Files.deleteIfExists(file)) {
+            Fsync.force(member);
+        }
     }
 
     private static ClusterKey newKey() {

@@ -81,9 +81,7 @@ public final class ClusterPeers {
         PeerUrlFile file = PeerUrlFile.in(config.dataDir(), seat.identity());
         List<Member> stored = forced ? List.of() : file.members();
         // The flags of a forced cluster may still name the old one.
-        List<Member> contacts =
-                new ArrayList<>(history.isForced() || !seat.former().isEmpty() ? List.of() : bootstrap.contacts());
-        contacts.addAll(stored); // last, because they are newer than the flags
+        List<Member> contacts = history.isForced() || !seat.former().isEmpty() ? stored : contactsOf(bootstrap, stored);
         // If m3 joins m1 after m1 has dropped m2 by a force, m3 replays a list that has m2. It must not dial m2, which
         // may run on as another cluster.
         boolean joining = exits.isJoining() && contacts.stream().anyMatch(contact -> contact.id() != self);
@@ -148,8 +146,19 @@ public final class ClusterPeers {
         };
         members.onChange(
                 () -> sync.accept(state.appliedIndex() + 1)); // the index advances after the listeners have run
-        var unused = caughtUp.thenRun(() -> sync.accept(0));
+        var unused = caughtUp.thenRun(() -> {
+            sync.accept(0);
+            network.endSuggestions(id -> members.find(id).isPresent() || members.wasRemoved(id));
+        });
         return network;
+    }
+
+    /** The stored peers replace an initial member's flags, which still name removed members and former URLs. */
+    static List<Member> contactsOf(Bootstrap bootstrap, List<Member> stored) {
+        List<Member> contacts =
+                new ArrayList<>(stored.isEmpty() || bootstrap.founders().isEmpty() ? bootstrap.contacts() : List.of());
+        contacts.addAll(stored); // last, so that their URLs win
+        return contacts;
     }
 
     static PeerNetwork listen(

@@ -41,6 +41,8 @@ public final class ForcedCluster {
             throws StartException, RaftStartException, IOException {
         long self = raft.memberId();
         boolean hasNewId = !Identity.read(data).equals(seat.identity());
+        // First, so that no crash leaves the new cluster with the key that the dropped members have.
+        new ClusterKeyFile(data.directory()).delete();
         // An older release must refuse the directory before its log has a command that it cannot read.
         Identity.read(data).write(data, Math.max(Identity.levelOf(data), FeatureLevel.REVISION_GAPS));
         byte[] entry = CommandCodec.encode(self, 0, commands(seat, hasNewId, history, Instant.now()));
@@ -49,7 +51,6 @@ public final class ForcedCluster {
             seat.identity().write(data, Identity.levelOf(data));
         }
         PeerUrlFile.in(data.directory(), seat.identity()).update(List.of(), Set.of(), seat.former());
-        new ClusterKeyFile(data.directory()).delete();
         StopMark.clear(data);
         if (seat.place() instanceof Seat.Forced forced && !hasNewId) {
             LOG.warn(

@@ -284,6 +284,23 @@ class LostVolumesTest extends VolumeScenario {
         assertThat(a.dataDir().resolve("member.old-1/raft/log")).isNotEmptyDirectory();
     }
 
+    @Test
+    void keyIsStoredWithoutAPeerAndNoForceKeepsIt() throws Exception {
+        initial = List.of(a);
+        startAll("new");
+        String first = a.file("cluster-key");
+        a.kill();
+        a.launch("new", FORCE).put("forced");
+        assertThat(a.file("cluster-key")).isNotEqualTo(first);
+
+        a.kill();
+        Files.delete(a.dataDir().resolve("member/forced"));
+        FileTrees.delete(a.dataDir().resolve("member/raft/log"));
+        a.launch("new", FORCE).assertRefused("log");
+
+        assertThat(a.isMarked("cluster-key")).as("after an unfinished force").isFalse();
+    }
+
     private String leadersRefusalOf(String name, String peerUrl) throws Exception {
         return Eventually.answer(LocalCluster.BOUND, () -> {
             for (Node node : List.of(a, b, c)) {

@@ -88,6 +88,9 @@ final class Replicating {
         RaftNode raft = startNode(identified, raftConfig, applier);
         checkOtherMembers(identified, raft);
         LOG.debug("raft log opened");
+        if (!config.peers().listeners().isEmpty()) {
+            network.storeKey(); // after a force, which deletes the file
+        }
         if (backup != null) {
             backup.readLogFrom(LogReader.of(raft));
             threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));

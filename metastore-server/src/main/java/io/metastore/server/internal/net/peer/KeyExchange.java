@@ -50,7 +50,7 @@ public final class KeyExchange {
     /** The latest challenge of each listed member that has not proved the key. */
     private final Map<Long, Request> waiting = new HashMap<>();
 
-    /** @param store receives a key when a peer first turns out to share it */
+    /** @param store receives a key when a peer first turns out to share it, or at {@link #store()} */
     public KeyExchange(ClusterKey key, Consumer<ClusterKey> store) {
         this.key = key;
         this.store = store;
@@ -101,11 +101,16 @@ public final class KeyExchange {
         }
         key = expected;
         waiting.remove(caller.from());
+        store();
+        return adopts ? Verdict.ADOPTED : Verdict.PROVEN;
+    }
+
+    /** Stores the key even if no peer shares it yet, so that an operator can copy it to a member that cannot receive it. */
+    public synchronized void store() {
         if (!key.equals(stored)) {
             store.accept(key);
             stored = key;
         }
-        return adopts ? Verdict.ADOPTED : Verdict.PROVEN;
     }
 
     private static String statementOf(PeerHeaders headers) {

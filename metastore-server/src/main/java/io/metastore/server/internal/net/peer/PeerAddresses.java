@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -39,6 +40,12 @@ final class PeerAddresses {
     void announced(long member, List<URI> urls) {
         hints.put(member, List.copyOf(urls));
         announced.put(member, List.copyOf(urls));
+    }
+
+    /** Leaves only the member list as a source of {@link #listed}, and drops the provisional URLs of servers that were never members. */
+    void endHints(LongPredicate isOrWasMember) {
+        configured.clear();
+        hints.keySet().removeIf(id -> !isOrWasMember.test(id) && !announced.containsKey(id));
     }
 
     void forget(long member) {

@@ -22,6 +22,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -148,6 +149,10 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     public void setMembers(Map<Long, List<URI>> members) {
         addresses.set(members);
         members.keySet().forEach(this::connectNow);
+        closeLinksWithoutAddress();
+    }
+
+    private void closeLinksWithoutAddress() {
         links.forEach((member, link) -> {
             if (addresses.of(member).isEmpty() && links.remove(member, link)) {
                 link.close();
@@ -159,6 +164,17 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     public void suggest(long member, List<URI> urls) {
         addresses.addHint(member, urls);
         connectNow(member);
+    }
+
+    /** Call once the member list is current. A suggested URL then no longer receives the cluster key. */
+    public void endSuggestions(LongPredicate isOrWasMember) {
+        addresses.endHints(isOrWasMember);
+        closeLinksWithoutAddress();
+    }
+
+    /** See {@link KeyExchange#store}. */
+    public void storeKey() {
+        settings.keys().store();
     }
 
     private void connectNow(long member) {

@@ -34,7 +34,8 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
                     + " A proxy between members must forward TCP or HTTP/2 (gRPC)");
 
     private static final Status NO_SECRET = Status.UNAVAILABLE.withDescription(
-            "the peer has closed the connection during the TLS handshake; it is stopping, or has no peer secret");
+            "the peer has closed the connection during the TLS handshake; it is stopping, or has no peer secret."
+                    + " Restart the members that lack it with the secret; in Kubernetes, delete their pods one at a time");
 
     private final PeerLoop loop;
     private final int maxMessageBytes;

@@ -354,7 +354,10 @@ public final class StateTxn {
             // Leases can expire before the first member of a restored cluster gets here.
             keys.skip(new RevisionGaps.Gap(
                     after == 0 ? revision : Math.min(after, revision), next.applyAsLong(revision)));
-            leases.clearCheckpoints(keys.batch()); // the lost entries may have renewed the leases
+            // The lost entries may have renewed the leases. Members of level 5 keep the checkpoints.
+            if (members.levelNow() >= FeatureLevel.RESERVED_KEYS) {
+                leases.clearCheckpoints(keys.batch());
+            }
             compactGapsIfHeld();
         }
     }

@@ -4,22 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.LevelRecord;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.RevisionGaps;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SkipRevisionsTest {
     private final MemoryEngine engine = new MemoryEngine();
@@ -48,17 +53,29 @@ class SkipRevisionsTest {
         assertThat(state.store().currentRevision()).isEqualTo(901);
     }
 
-    @Test
-    void skipGivesLeasesTheirFullTtl() {
+    @ParameterizedTest
+    @CsvSource({"6, false, 0", "6, true, 0", "5, false, 9", "5, true, 9"})
+    void skipGivesLeasesTheirFullTtlFromLevel6(int level, boolean forced, long remaining) {
+        LevelRecord.Builder profiles = LevelRecord.newBuilder();
+        List<Member> members = new ArrayList<>();
+        for (long id = 1; id <= 3; id++) {
+            members.add(new Member(id, "m" + id, List.of("http://m" + id), List.of("http://c" + id), false));
+            profiles.addProfilesBuilder().setMemberId(id).setAcceptedLevel(level);
+        }
+        apply(new Command.FoundCluster(members));
+        apply(new Command.MergeLevels(profiles.build()));
         apply(new Command.LeaseGrant(
                 LeaseGrantRequest.newBuilder().setID(5).setTTL(60).build()));
         LeaseCheckpointRequest.Builder checkpoint = LeaseCheckpointRequest.newBuilder();
         checkpoint.addCheckpointsBuilder().setID(5).setRemainingTTL(9);
         apply(new Command.LeaseCheckpoint(checkpoint.build()));
+        if (forced) {
+            apply(new Command.KeepOnlyMember(1));
+        }
 
         apply(new Command.SkipRevisions(0, 900));
 
-        assertThat(state.leases().all()).containsExactly(new Lease(5, 60, 0));
+        assertThat(state.leases().all()).containsExactly(new Lease(5, 60, remaining));
     }
 
     @Test

@@ -7,6 +7,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.features.backup.s3.FakeS3;
+import io.metastore.server.internal.features.backup.s3.IsolatedSdk;
+import io.metastore.server.internal.features.backup.store.Location;
+import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
@@ -84,6 +88,60 @@ class FoundingBesideBackupTest extends VolumeScenario {
         a.wipe().launch("new", backup);
 
         awaitRestoreAdvice();
+    }
+
+    @Test
+    void restoredBackupWithoutInitialIdStopsOnlyItsNamesakeUntilItIsMovedAway() throws Exception {
+        initial = List.of(a);
+        a.launch("new").put("old");
+        Path snapshot = saveSnapshot();
+        restore(snapshot, a.wipe(), "restored");
+        assertThat(a.launch("new", backup).has("old")).isTrue();
+        awaitBackup();
+        a.wipe();
+        for (Path file : FileTrees.files(directory.resolve("backup"))) {
+            if (file.endsWith("00-origin")) {
+                Map<String, Long> fields = new HashMap<>(
+                        Marker.read(Location.of(file)).orElseThrow().fields());
+                assertThat(fields.remove("initial-id")).isNotNull();
+                new Marker(fields).write(Location.of(file));
+            }
+        }
+
+        initial = List.of(b);
+        assertThat(b.launch("new", backup).has("old")).isFalse();
+        b.kill();
+        initial = List.of(a);
+        a.launch("new", backup);
+        awaitRestoreAdvice();
+        assertThat(logged).noneMatch(line -> line.contains("--initial-cluster-token"));
+
+        Files.move(directory.resolve("backup"), directory.resolve("aside"));
+        assertThat(a.has("old")).isFalse();
+    }
+
+    @Test
+    @SuppressWarnings("try") // IsolatedSdk acts by being open
+    void memberWaitsWhileItCannotReadTheBackup() throws Exception {
+        try (IsolatedSdk sdk = new IsolatedSdk(directory);
+                FakeS3 s3 = new FakeS3(null)) {
+            s3.rule = (exchange, key) -> 403;
+            backup.put(Flag.BACKUP_DIR, "s3://bucket/backup");
+            backup.put(Flag.BACKUP_S3_ENDPOINT, "http://127.0.0.1:" + s3.port());
+            initial = List.of(a);
+
+            a.launch("new", backup);
+            try {
+                Eventually.await(LocalCluster.BOUND, () -> "the log names the cause: " + logged, () -> logged.stream()
+                        .anyMatch(line -> line.contains("cannot read the backup")));
+                assertThat(a.started).isNotDone();
+
+                s3.rule = (exchange, key) -> 0;
+                assertThat(a.has("old")).isFalse();
+            } finally {
+                a.kill();
+            }
+        }
     }
 
     private void awaitBackup() throws Exception {

@@ -18,6 +18,7 @@ public final class EarlierBackup implements Closeable {
     private final BackupStorage storage;
     private final long clusterId;
     private final long initialId;
+    private final String name;
 
     /** @param result gets the reason not to found the cluster, or an empty text, after each attempt */
     public EarlierBackup(ServerConfig config, long clusterId, ThreadFactory threads, Consumer<String> result)
@@ -25,6 +26,7 @@ public final class EarlierBackup implements Closeable {
         this.storage = ContinuousBackup.openStorage(config);
         this.clusterId = clusterId;
         this.initialId = ContinuousBackup.initialId(config);
+        this.name = config.name();
         threads.newThread(() -> run(result)).start();
     }
 
@@ -32,8 +34,11 @@ public final class EarlierBackup implements Closeable {
         Backoff backoff = ContinuousBackup.newBackoff();
         do {
             try {
-                result.accept(search(storage.root()));
-                return;
+                String objection = search(storage.root());
+                result.accept(objection);
+                if (objection.isEmpty()) {
+                    return;
+                }
             } catch (IOException | RuntimeException failure) {
                 // A bucket that does not exist yet has no keys.
                 boolean missing = String.valueOf(failure.getMessage()).contains(": NoSuchBucket: ");
@@ -47,14 +52,19 @@ public final class EarlierBackup implements Closeable {
             try {
                 for (Location directory : MemberDirectory.chainsIn(member)) {
                     Chain chain = Chain.read(directory);
+                    if (chain.writtenRevision() <= 1) {
+                        continue;
+                    }
                     // After a restore or a change of --initial-cluster, the flags give another cluster ID.
-                    if (chain.writtenRevision() > 1
-                            && (chain.initialId() == initialId
-                                    || chain.ranges().stream().anyMatch(range -> range.clusterId() == clusterId))) {
-                        return "the backup has this cluster's keys. Stop the members, move their data directories aside, run metastore backup export "
-                                + root
-                                + " --output=backup.db, and restore that file with metastore snapshot restore. To start"
-                                + " empty, change --backup-dir or --initial-cluster-token";
+                    if (chain.initialId() == initialId
+                            || chain.ranges().stream().anyMatch(range -> range.clusterId() == clusterId)) {
+                        return advice(root) + " or --initial-cluster-token";
+                    }
+                    // Release 29b517be stored no initial ID, so only the name identifies its restored member.
+                    if (chain.initialId() == 0
+                            && chain.origin().isPresent()
+                            && MemberDirectory.belongsTo(member, name)) {
+                        return advice(root);
                     }
                 }
             } catch (IOException failure) {
@@ -64,6 +74,12 @@ public final class EarlierBackup implements Closeable {
             }
         }
         return "";
+    }
+
+    private static String advice(Location root) {
+        return "the backup has this cluster's keys. Stop the members, move their data directories aside, run metastore backup export "
+                + root
+                + " --output=backup.db, and restore that file with metastore snapshot restore. To start empty, change --backup-dir";
     }
 
     @Override

@@ -55,12 +55,21 @@ final class MemberDirectory {
             throws IOException {
         this.storage = storage;
         this.root = storage.root();
-        this.path = root.resolve(memberName.replaceAll("[^\\w.-]", "_") + "-" + id(memberData));
+        this.path = root.resolve(prefixOf(memberName) + id(memberData));
         this.initialId = initialId;
         this.memberDisks = memberDisks;
         this.positionFile = new PositionFile(memberData);
         this.age = new BackupAge(memberData);
         this.originFile = Origin.fileIn(memberData);
+    }
+
+    private static String prefixOf(String memberName) {
+        return memberName.replaceAll("[^\\w.-]", "_") + "-";
+    }
+
+    /** Whether a member of that name has written one of {@link #membersIn}. */
+    static boolean belongsTo(Location directory, String memberName) {
+        return directory.name().replaceFirst("[0-9a-f]{16}$", "").equals(prefixOf(memberName));
     }
 
     private static String id(Path memberData) throws IOException {

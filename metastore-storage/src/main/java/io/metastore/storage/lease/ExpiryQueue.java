@@ -108,10 +108,6 @@ public final class ExpiryQueue implements LeaseListener {
         synchronized (lock) {
             Entry entry = entries.get(lease.id());
             if (entry != null) {
-                if (primary && !entry.expiring && entry.lease.remainingSeconds() > 0 && lease.remainingSeconds() == 0) {
-                    // After a recovery, this leader may have begun to count from the checkpoint.
-                    count(entry, Math.max(entry.deadline, after(now(), lease.ttlSeconds())));
-                }
                 entry.lease = lease;
                 if (lease.remainingSeconds() > 0 && !entry.checkpointed) {
                     entry.checkpointed = true;

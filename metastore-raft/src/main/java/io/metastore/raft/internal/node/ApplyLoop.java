@@ -62,6 +62,13 @@ public final class ApplyLoop extends StateMachineAdapter {
     private long applied;
     private long term;
 
+    private record RecoveryEntry(long term, long index) {}
+
+    private volatile RecoveryEntry recovery = new RecoveryEntry(0, 0);
+
+    /** Whether this member leads, and has not reported that yet. */
+    private boolean starting;
+
     /** Size of the current batch. */
     private long batchBytes;
 
@@ -123,6 +130,7 @@ public final class ApplyLoop extends StateMachineAdapter {
                 return;
             }
             listener.applied(applied, batch.size(), batchBytes);
+            reportIfReady();
         }
     }
 
@@ -180,7 +188,19 @@ public final class ApplyLoop extends StateMachineAdapter {
     @Override
     public void onLeaderStart(long newTerm) {
         term = newTerm;
-        changed(new Leadership(newTerm, self, true, true));
+        starting = true;
+        reportIfReady();
+    }
+
+    /** Keeps the leader of that term from being ready until it has applied its recovery entry. Any thread may call it. */
+    void awaitRecovery(long leaderTerm, long index) {
+        recovery = new RecoveryEntry(leaderTerm, index);
+    }
+
+    private void reportIfReady() {
+        if (starting && (recovery.term != term || applied >= recovery.index)) {
+            changed(new Leadership(term, self, true, true));
+        }
     }
 
     @Override
@@ -201,6 +221,7 @@ public final class ApplyLoop extends StateMachineAdapter {
     }
 
     private void changed(Leadership leadership) {
+        starting = false;
         try {
             listener.leadershipChanged(leadership);
         } catch (Throwable failure) {

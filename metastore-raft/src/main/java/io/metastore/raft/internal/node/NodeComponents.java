@@ -129,7 +129,6 @@ public final class NodeComponents {
         reads = barriers.create(config, rounds, threads.timer());
         commitBroadcaster = CommitIndexBroadcaster.of(node);
         appender = new LeaderAppender(node, threads.node(), commitBroadcaster::broadcast);
-        node.onElected(this::recoverIfNeeded);
         proposals = new ProposalAdmission(nodeStatus, appender, config.maxInFlightBytes());
 
         snapshotFiles = new SnapshotFiles(
@@ -175,9 +174,10 @@ public final class NodeComponents {
         listening = config.transport().listen(config.memberId(), peerRequests);
     }
 
-    private long recoverIfNeeded(long term) {
+    long recoverIfNeeded(long term, ApplyLoop applyLoop) {
         long index = voteGuard.recoveryIndex(term);
         if (index > 0) {
+            applyLoop.awaitRecovery(term, index);
             appender.append(new LeaderAppender.Append(machine.recoveryEntry(), term, status -> {}, rejection -> {}));
         }
         return index;

@@ -83,6 +83,7 @@ public final class NodeStarter {
                 config.memberId(),
                 fatal,
                 new ApplyEvents(parts));
+        node.onElected(term -> parts.recoverIfNeeded(term, applyLoop));
         PeerCallMeter meter =
                 new PeerCallMeter(parts.observer, config.heartbeatInterval().toNanos(), System::nanoTime);
         VoteStorage vote =

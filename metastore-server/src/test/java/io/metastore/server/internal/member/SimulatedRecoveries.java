@@ -212,10 +212,10 @@ final class SimulatedRecoveries {
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("no member is elected"));
         replace(copies.get(leader).files());
-        serve(); // a leader that has kept running counts before it has applied its recovery entry
         if (voters.get(leader).recoveryIndex(term) > 0) {
             store.commit(Command.SkipRevisions.at(now(), 0));
         }
+        serve();
     }
 
     private static boolean wins(long candidate, Map<Long, VoterMarks> voters, long term) {

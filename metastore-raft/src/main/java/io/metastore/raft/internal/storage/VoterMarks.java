@@ -209,9 +209,10 @@ public class VoterMarks {
         return counts;
     }
 
+    /** A delayed request can end before its sender's mark without any loss. A voter that has heard its mark reports the loss itself. */
     private boolean hasSeenOlderCopy(Set<Long> voters) {
         return sightings.entrySet().stream()
-                .anyMatch(seen -> voters.contains(seen.getKey()) && hasGoneBack(seen.getKey(), seen.getValue().theirs));
+                .anyMatch(seen -> voters.contains(seen.getKey()) && seen.getValue().theirs.wentBack);
     }
 
     protected boolean isNewestOf(Set<Long> voters, long now) {

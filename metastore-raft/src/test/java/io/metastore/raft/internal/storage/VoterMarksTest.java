@@ -87,6 +87,20 @@ class VoterMarksTest {
     }
 
     @Test
+    void delayedRequestNeedsNoRecoveryEntryButAnOlderCopyDoes() {
+        VoterMarks m1 = member(1, at(20), Map.of(2L, at(20)));
+        m1.hear(2, Report.of(at(5)), 0);
+        assertThat(m1.mayCount(3, Report.of(at(20)), 7, false, THREE, 0)).isTrue();
+        assertThat(m1.recoveryIndex(7)).isZero();
+
+        VoterMarks m2 = member(2, at(5), Map.of());
+        m2.hear(1, m1.campaign(THREE, 0), 0);
+        m1.hear(2, m2.respond(), 0);
+        assertThat(m1.mayCount(3, Report.of(at(20)), 8, false, THREE, 0)).isTrue();
+        assertThat(m1.recoveryIndex(8)).isEqualTo(22);
+    }
+
+    @Test
     void forcedMemberForgetsMarksThatItCanNeverReach() {
         VoterMarks m2 = member(2, at(5), Map.of(2L, new Position(9, 100)));
         assertThat(m2.respond().wentBack()).isTrue();

@@ -8,7 +8,6 @@ import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
 import io.metastore.storage.cluster.AlarmStore;
-import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.Bucket;
@@ -38,6 +37,8 @@ import java.util.function.LongConsumer;
 public final class Restore {
     /** Each member imports its own state, possibly with another release, and all must begin with the same profiles. */
     private static final int IMPORTED_LEVEL = 2;
+
+    private static final int IMPORTED_SUPPORTED_LEVEL = 4;
 
     private static final int LEASES_PER_BATCH = 1 << 14;
 
@@ -125,7 +126,7 @@ public final class Restore {
             if (!member.clientUrls().isEmpty()) {
                 record.addProfiles(MemberProfile.newBuilder()
                         .setMemberId(member.id())
-                        .setSupportedLevel(FeatureLevel.MINIMUM)
+                        .setSupportedLevel(IMPORTED_SUPPORTED_LEVEL)
                         .setAcceptedLevel(IMPORTED_LEVEL)
                         .setDirectoryLevel(IMPORTED_LEVEL));
             }

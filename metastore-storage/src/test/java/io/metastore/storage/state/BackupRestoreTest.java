@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.metastore.api.log.MemberProfile;
 import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.storage.auth.AuthChanges;
@@ -13,6 +14,7 @@ import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltSizeException;
 import io.metastore.storage.bolt.BoltVisitor;
 import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineSnapshot;
@@ -112,6 +114,24 @@ class BackupRestoreTest {
                         .isEqualTo(StateDigest.hashesOf(original.state).get(1));
                 assertThat(restored.dbSizeInUse()).isPositive();
             }
+        }
+    }
+
+    @Test
+    void importedProfilesEqualThoseOfThePreviousRelease() throws IOException {
+        List<Member> served = List.of(new Member(1, "a", List.of("http://a:2380"), List.of("http://a:2379"), false));
+        try (Machine original = new Machine();
+                KvEngine engine = new MemoryEngine();
+                BoltFile file = BoltFile.open(write(original, () -> {}))) {
+            StateMachine.restore(engine, file, served, 0, 1, 1, bytes -> {});
+
+            assertThat(new MemberStore(engine).levels().profile(1))
+                    .contains(MemberProfile.newBuilder()
+                            .setMemberId(1)
+                            .setSupportedLevel(4)
+                            .setAcceptedLevel(2)
+                            .setDirectoryLevel(2)
+                            .build());
         }
     }
 

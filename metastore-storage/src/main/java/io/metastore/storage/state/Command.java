@@ -14,7 +14,6 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.ClusterVersion;
-import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,11 +45,6 @@ public sealed interface Command {
      */
     default boolean needsIntactData() {
         return false;
-    }
-
-    /** The {@link FeatureLevel} that the cluster needs before this command may be proposed. */
-    default int level() {
-        return FeatureLevel.MINIMUM;
     }
 
     record Put(PutRequest request) implements Command {
@@ -106,7 +100,7 @@ public sealed interface Command {
     record Compact(CompactionRequest request) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
-            // Only stored logs and members of 29b517be have a revision in a gap: see RevisionGaps.compactionFor.
+            // A proposer that has applied the gap names no revision inside it: see RevisionGaps.compactionFor.
             long revision = txn.gaps().roundUp(request.getRevision());
             if (revision == txn.compactedRevision() && revision != request.getRevision()) {
                 return txn.applied(); // a script that keeps the last N revisions advances through the gap
@@ -230,11 +224,6 @@ public sealed interface Command {
         @Override
         public boolean needsIntactData() {
             return command.needsIntactData();
-        }
-
-        @Override
-        public int level() {
-            return command.level();
         }
     }
 

@@ -1,6 +1,5 @@
 package io.metastore.server.internal.replication;
 
-import com.google.common.annotations.VisibleForTesting;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.log.Capacity;
@@ -11,11 +10,10 @@ import io.metastore.storage.state.Command;
 import io.metastore.storage.state.EntryCommands;
 import io.metastore.storage.state.StateMachine;
 import java.util.Locale;
-import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps out of the log every command that some member could not read or hold, and the auth changes of a fenced source. Thread-safe. */
+/** Keeps out of the log every command that some member could not hold, and the auth changes of a fenced source. Thread-safe. */
 public final class ProposalGate {
     /** A command adds its caller to a request, and a standby adds smaller records to a large one. */
     private static final int COMMAND_OVERHEAD_BYTES = 256 << 10;
@@ -26,16 +24,9 @@ public final class ProposalGate {
     private static final int HEAP_BYTES_PER_KEY_BYTE = 2048;
 
     private final StateMachine state;
-    private final ToIntFunction<Command> levelOf;
 
     public ProposalGate(StateMachine state) {
-        this(state, Command::level);
-    }
-
-    @VisibleForTesting
-    ProposalGate(StateMachine state, ToIntFunction<Command> levelOf) {
         this.state = state;
-        this.levelOf = levelOf;
     }
 
     /** Returns the status that rejects a command of this encoded size, or null. */
@@ -94,17 +85,7 @@ public final class ProposalGate {
         Command plain = command instanceof Command.Asked asked ? asked.command() : command;
         return plain instanceof Command.ChangeAuth && FenceStatus.of(state).isSuperseded()
                 ? EtcdError.FENCED.status()
-                : refusalByLevel(command);
-    }
-
-    private @Nullable Status refusalByLevel(Command command) {
-        return levelOf.applyAsInt(command) <= clusterLevel()
-                ? null
-                : Status.FAILED_PRECONDITION.withDescription(String.format(
-                        Locale.ROOT,
-                        "metastore: this needs feature level %d, but the cluster has level %d; upgrade all members first",
-                        levelOf.applyAsInt(command),
-                        clusterLevel()));
+                : null;
     }
 
     /** A new member publishes its profile together with its attributes. Until then it neither serves nor votes. */

@@ -43,23 +43,6 @@ class ProposalGateTest {
     }
 
     @Test
-    void commandWaitsForItsLevel() {
-        ProposalGate later = new ProposalGate(state, command -> NEXT);
-        apply(profile(1, FeatureLevel.MINIMUM));
-        assertThat(later.refusal(BEGIN, 1).getDescription()).contains("needs feature level " + NEXT);
-        assertThat(later.refusal(new EntryCommands(1, 1, List.of(BEGIN)))).isNotNull();
-
-        apply(profile(1, NEXT));
-        assertThat(later.refusal(BEGIN, 1)).isNull();
-    }
-
-    @Test
-    void commandOfTheMinimumLevelNeedsNoProfiles() {
-        assertThat(state.members().levels().level()).isLessThan(FeatureLevel.MINIMUM);
-        assertThat(gate.refusal(BEGIN, 1)).isNull();
-    }
-
-    @Test
     void smallestMemberLimitsTheStepsOfAStandby() {
         apply(profile(1, FeatureLevel.MINIMUM));
 

@@ -60,10 +60,6 @@ public record Origin(long index, long term, long revision, long millis, long par
         return new Origin(scan.index, scan.term, revision, millis, parent);
     }
 
-    void writeTo(Path memberDirectory, OptionalLong bump) throws IOException {
-        toMarker(bump).write(fileIn(memberDirectory));
-    }
-
     /**
      * The amount that a restore adds for {@code --bump-revision}. A revision that came from the clock gains only 1, and then
      * skips to the clock. One billion would take it hours ahead, so that the next restore or force would go back.

@@ -84,7 +84,7 @@ public final class StagedMember {
                     }
                 });
             }
-            origin.writeTo(staging.resolve("member"), bumpRevision);
+            origin.toMarker(bumpRevision).write(Origin.fileIn(staging.resolve("member")));
             identity.write(data, Identity.NEVER_STARTED);
             if (walDir.isPresent()) {
                 relinkLog(data);

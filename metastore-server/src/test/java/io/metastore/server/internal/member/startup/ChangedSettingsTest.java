@@ -23,6 +23,7 @@ import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -30,6 +31,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.files.FileTrees;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -196,7 +198,14 @@ class ChangedSettingsTest {
     private void restart(Map<Flag, String> flags, Consumer<Channel> then) throws Exception {
         run(flags, channel -> {
             Channel root = login(channel);
-            assertThat(state(root)).as("after a restart with %s", flags).isEqualTo(expected);
+            List<Object> found = new ArrayList<>(state(root));
+            if ("true".equals(flags.get(Flag.FORCE_NEW_CLUSTER))) {
+                ResponseHeader header = (ResponseHeader) found.get(0);
+                long before = ((ResponseHeader) expected.get(0)).getRevision();
+                assertThat(header.getRevision()).as("a force skips revisions").isGreaterThan(before);
+                found.set(0, header.toBuilder().setRevision(before).build());
+            }
+            assertThat(found).as("after a restart with %s", flags).isEqualTo(expected);
             then.accept(root);
             expected = state(root);
         });

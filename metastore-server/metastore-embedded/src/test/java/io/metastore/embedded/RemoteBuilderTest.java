@@ -192,11 +192,11 @@ class RemoteBuilderTest {
                 RemoteClient client = MetaStore.remote(secure)
                         .trustedCa(server.certificate())
                         .clientCertificate(certificate, writePem("client-key.pem", keys.getPrivate()))
-                        .credentials("root", "secret")
+                        .credentials("root", "open-sesame")
                         .connect()) {
             BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
             client.watch("k", events::add);
-            Checks.post(plain, "auth/user/add", "{'name':'root','password':'secret'}");
+            Checks.post(plain, "auth/user/add", "{'name':'root','password':'open-sesame'}");
             Checks.post(plain, "auth/user/grant", "{'user':'root','role':'root'}");
             Checks.post(plain, "auth/enable", "{}");
 

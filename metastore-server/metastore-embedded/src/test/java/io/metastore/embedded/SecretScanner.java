@@ -17,10 +17,11 @@ import java.util.stream.Stream;
 public final class SecretScanner extends UnsynchronizedAppenderBase<ILoggingEvent> {
     public static final String VALUE = "confidential-value";
 
-    private static final Pattern SECRETS = Pattern.compile(Stream.of("secret", "root-password", VALUE)
-                    .flatMap(text -> Stream.of(text, HexFormat.of().formatHex(text.getBytes(UTF_8))))
-                    .collect(Collectors.joining("|"))
-            + "|\\b[A-Za-z]{16}\\.\\d+\\b|\\$2[ab]\\$");
+    private static final Pattern SECRETS =
+            Pattern.compile(Stream.of("open-sesame", "root-password", "s".repeat(32), VALUE)
+                            .flatMap(text -> Stream.of(text, HexFormat.of().formatHex(text.getBytes(UTF_8))))
+                            .collect(Collectors.joining("|"))
+                    + "|\\b[A-Za-z]{16}\\.\\d+\\b|\\$2[ab]\\$");
     private static final Queue<String> FOUND = new ConcurrentLinkedQueue<>();
 
     @Override

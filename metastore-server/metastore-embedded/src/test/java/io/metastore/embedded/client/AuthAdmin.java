@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Manages users and roles through a member's JSON gateway, because the client has no such calls. */
 final class AuthAdmin {
-    static final String PASSWORD = "secret";
+    static final String PASSWORD = "open-sesame";
 
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

@@ -44,7 +44,7 @@ class EtcdContractIT extends ClientContract {
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .start();
             try (RemoteClient root = MetaStore.remote(List.of(endpoint))
-                    .credentials("root", "secret")
+                    .credentials("root", "open-sesame")
                     .connect()) {
                 root.get("ready");
             } catch (RuntimeException failure) {

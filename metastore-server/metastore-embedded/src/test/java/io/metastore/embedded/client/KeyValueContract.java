@@ -131,10 +131,10 @@ abstract class KeyValueContract {
 
     @Test
     void enforcesPermissionsAndLogsInAgainAfterRestart() throws Exception {
-        MetaStoreClient root = client.withCredentials("root", "secret");
+        MetaStoreClient root = client.withCredentials("root", "open-sesame");
         BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
         root.watch("k", events::add);
-        post(backend.endpoint(), "auth/user/add", "{'name':'root','password':'secret'}");
+        post(backend.endpoint(), "auth/user/add", "{'name':'root','password':'open-sesame'}");
         post(backend.endpoint(), "auth/user/add", "{'name':'guest','password':'guest'}");
         post(backend.endpoint(), "auth/user/grant", "{'user':'root','role':'root'}");
         post(backend.endpoint(), "auth/enable", "{}");

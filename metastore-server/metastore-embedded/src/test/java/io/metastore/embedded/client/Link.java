@@ -124,7 +124,7 @@ enum Link {
         @Override
         public void restart() throws Exception {
             member.restart();
-            client.withCredentials("root", "secret").get("ready");
+            client.withCredentials("root", "open-sesame").get("ready");
         }
 
         @Override

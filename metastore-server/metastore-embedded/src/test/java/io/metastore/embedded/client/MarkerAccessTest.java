@@ -21,7 +21,7 @@ class MarkerAccessTest {
         try (MetaStore store =
                 MetaStore.inMemory().listen(url).flags("--bcrypt-cost=4").start()) {
             AuthAdmin admin = new AuthAdmin(url).enable().logIn().addAppUser("other");
-            admin.post("user/add", "{'name':'reader','password':'secret'}");
+            admin.post("user/add", "{'name':'reader','password':'open-sesame'}");
             MetaStoreClient other = store.client().withCredentials("other", AuthAdmin.PASSWORD);
             Counter.on(store.client().withCredentials("app", AuthAdmin.PASSWORD), "n")
                     .increment();

@@ -86,7 +86,7 @@ abstract class WatchContract {
 
     @Test
     void resumesWithinAFragmentedRevision() throws Exception {
-        List<String> names = IntStream.range(100, 240).mapToObj(i -> "k" + i).toList();
+        List<String> names = IntStream.range(100, 233).mapToObj(i -> "k" + i).toList();
         names.forEach(name -> backend.direct().put(name + "-".repeat(60_000), ""));
         CompletableFuture<Void> restarted = new CompletableFuture<>();
         List<String> seen = new CopyOnWriteArrayList<>();

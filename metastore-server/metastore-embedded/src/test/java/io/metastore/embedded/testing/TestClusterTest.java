@@ -130,7 +130,7 @@ class TestClusterTest {
     @Test
     @MetaStoreTest
     void wipeRemovesUsersAndDisablesAuthentication(TestCluster cluster, URI endpoint) throws Exception {
-        post(endpoint, "auth/user/add", "{'name':'root','password':'secret'}");
+        post(endpoint, "auth/user/add", "{'name':'root','password':'open-sesame'}");
         post(endpoint, "auth/user/grant", "{'user':'root','role':'root'}");
         post(endpoint, "auth/enable", "{}");
 

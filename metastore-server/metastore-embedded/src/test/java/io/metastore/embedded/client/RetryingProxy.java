@@ -101,8 +101,9 @@ final class RetryingProxy implements AutoCloseable {
                         call.close(Status.OK, new Metadata());
                         return;
                     } catch (StatusRuntimeException failure) {
-                        if (left == 0 || failure.getStatus().getCode() != Status.Code.UNAVAILABLE) {
-                            call.close(failure.getStatus(), new Metadata());
+                        Status status = asProxy(failure.getStatus());
+                        if (left == 0 || status.getCode() != Status.Code.UNAVAILABLE) {
+                            call.close(status, new Metadata());
                             return;
                         }
                         repeatedTransactions.addAndGet(
@@ -113,6 +114,11 @@ final class RetryingProxy implements AutoCloseable {
                 }
             }
         };
+    }
+
+    /** Only a failure of the proxy's own connection has a cause. gRPC gives some of them other codes than a mesh does. */
+    private static Status asProxy(Status upstream) {
+        return upstream.getCause() == null ? upstream : Status.UNAVAILABLE.withDescription("upstream connect error");
     }
 
     private ServerCall.Listener<byte[]> forwarding(ServerCall<byte[], byte[]> call, Metadata headers) {
@@ -132,7 +138,7 @@ final class RetryingProxy implements AutoCloseable {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        call.close(status, trailers);
+                        call.close(asProxy(status), trailers);
                     }
                 },
                 headers);

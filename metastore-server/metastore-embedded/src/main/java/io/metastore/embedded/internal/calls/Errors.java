@@ -26,6 +26,8 @@ public final class Errors {
             "grpc: received message larger than max|gRPC message exceeds maximum size|HTTP status code 413"
                     + "|grpc: trying to send message larger than max .*; read in pages");
 
+    private static final String MAY_BE_APPLIED = "; the write may have been applied and was not repeated";
+
     private Errors() {}
 
     /** Converts the failure of a stream, or of any other call that changes nothing. */
@@ -46,9 +48,7 @@ public final class Errors {
         }
         return new OutcomeUnknownException(
                 failure.isTransient() ? Reason.UNAVAILABLE : Reason.OTHER,
-                Idempotence.holdsFor(request)
-                        ? message
-                        : message + "; the write may have been applied and was not repeated",
+                Idempotence.holdsFor(request) ? message : message + MAY_BE_APPLIED,
                 failure.getCause());
     }
 
@@ -106,7 +106,8 @@ public final class Errors {
 
     /** Converts the failure of a step that cannot have changed the application's keys. */
     public static RejectedException withoutEffect(MetaStoreException failure) {
-        return new RejectedException(failure.reason(), String.valueOf(failure.getMessage()));
+        return new RejectedException(
+                failure.reason(), String.valueOf(failure.getMessage()).replace(MAY_BE_APPLIED, ""));
     }
 
     public static RejectedException replaced(long before, long now) {

@@ -29,8 +29,7 @@ class TransactSimulationTest {
         long first = Long.getLong("seed", 7);
         Map<String, Integer> outcomes = new ConcurrentHashMap<>();
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-        List<Future<List<String>>> histories = LongStream.range(
-                        first, first + Integer.getInteger("transact.seeds", 64))
+        List<Future<List<String>>> histories = LongStream.range(first, first + Integer.getInteger("transact.seeds", 64))
                 .mapToObj(seed -> threads.submit(() -> {
                     try (var simulation =
                             new TransactSimulation(seed, Files.createDirectory(directory.resolve("" + seed)))) {

@@ -83,9 +83,15 @@ final class QueueGenerator {
             revoke(lease);
             grant(lease, LONG_SECONDS);
         } else if (choice < 95) {
+            // Unlike etcd, MetaStore counts no key without a lease as a waiter, which ElectionServiceTest checks.
+            ByteString key = someKey(name);
+            boolean exists = queues.keys(name).stream()
+                    .anyMatch(queued -> queued.getKey().equals(key));
             PutRequest put = PutRequest.newBuilder()
-                    .setKey(someKey(name))
+                    .setKey(key)
                     .setValue(value())
+                    .setIgnoreLease(exists)
+                    .setLease(exists ? 0 : anyLease())
                     .build();
             run.call(Rpc.of(KVGrpc.getPutMethod(), put));
         } else if (queues.waiting() > 0) {

@@ -52,7 +52,7 @@ record JobState(int attempts, long notBeforeMillis) {
 
     /** Random, so that the jobs of a crashed process do not stay together with the one that crashes it. */
     static long retryDelayMillis(int attempt) {
-        double longest = Math.min(MAX_DELAY_MILLIS, FIRST_DELAY_MILLIS * Math.pow(DELAY_GROWTH, attempt - 1));
+        double longest = Math.min((double) MAX_DELAY_MILLIS, FIRST_DELAY_MILLIS * Math.pow(DELAY_GROWTH, attempt - 1));
         return (long) (longest * ThreadLocalRandom.current().nextDouble(0.5, 1));
     }
 

@@ -36,7 +36,7 @@ final class Transactor {
     /** The longest pause after a conflict, and the shortest timeout of a run, as a fraction of the client's timeout. */
     private static final int TIMEOUT_SLICES = 8;
 
-    private static final int BACKOFF_GROWTH = 4;
+    private static final int BACKOFF_GROWTH = 8;
 
     /** Each refusal of a remote client costs the store a fence, so callers that retry at once would use up the consumers' space. */
     private static final Duration NO_SPACE_MEMORY = Duration.ofSeconds(1);

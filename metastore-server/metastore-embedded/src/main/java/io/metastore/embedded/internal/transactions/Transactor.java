@@ -103,10 +103,13 @@ final class Transactor {
             return false;
         }
         requireTime(start, conflicts());
-        if (turns.isEmpty() && !attempt.writtenKeys().isEmpty()) {
+        long commitNanos = System.nanoTime() - start;
+        boolean followsOwnThread = turns.isEmpty() && isAnyTurnTaken(attempt);
+        if (turns.isEmpty()) {
             awaitTurns(attempt);
-        } else {
-            backOff(System.nanoTime() - start);
+        }
+        if (!followsOwnThread) {
+            backOff(commitNanos);
         }
         return false;
     }
@@ -210,7 +213,7 @@ final class Transactor {
         sleep(OUTAGE_PAUSE);
     }
 
-    /** Another client has won. The random pause starts at the duration of a commit, and grows with each conflict. */
+    /** Another client may have won. The random pause starts at the duration of a commit, and grows with each conflict. */
     private void backOff(long commitNanos) {
         backoffNanos = Math.min(Math.max(backoffNanos, commitNanos), timeoutNanos / TIMEOUT_SLICES / BACKOFF_GROWTH)
                 * BACKOFF_GROWTH;

@@ -99,7 +99,8 @@ class UpgradeIT {
 
     @Test
     void restoredClusterRunsWithBothReleases() throws Exception {
-        takeOverFromEtcd(this::restore);
+        // The checkers need a history without gaps. The next test has one with a gap.
+        takeOverFromEtcd(cluster -> restore(cluster, "--bump-revision=0"));
     }
 
     @Test
@@ -131,7 +132,7 @@ class UpgradeIT {
     }
 
     /** Each member restores a snapshot with the tool of its own release. */
-    private void restore(ProcessCluster cluster) throws Exception {
+    private void restore(ProcessCluster cluster, String... flags) throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         etcdctl(cluster.member(0), "snapshot", "save", snapshot.toString());
         cluster.members().forEach(ProcessMember::kill);
@@ -140,7 +141,7 @@ class UpgradeIT {
                 .collect(Collectors.joining(","));
         for (ProcessMember member : cluster.members()) {
             FileTrees.delete(member.dataDir());
-            ReleaseChanges.run(
+            List<String> command = new ArrayList<>(List.of(
                     toolOf(member.program()),
                     "snapshot",
                     "restore",
@@ -148,7 +149,9 @@ class UpgradeIT {
                     "--data-dir=" + member.dataDir(),
                     "--name=" + member.memberName(),
                     "--initial-cluster=" + peers,
-                    "--initial-advertise-peer-urls=" + member.peerUrl());
+                    "--initial-advertise-peer-urls=" + member.peerUrl()));
+            command.addAll(List.of(flags));
+            ReleaseChanges.run(command.toArray(String[]::new));
         }
     }
 

@@ -103,13 +103,10 @@ final class Transactor {
             return false;
         }
         requireTime(start, conflicts());
-        long commitNanos = System.nanoTime() - start;
-        boolean followsOwnThread = turns.isEmpty() && isAnyTurnTaken(attempt);
-        if (turns.isEmpty()) {
+        if (turns.isEmpty() && !attempt.writtenKeys().isEmpty()) {
             awaitTurns(attempt);
-        }
-        if (!followsOwnThread) {
-            backOff(commitNanos);
+        } else {
+            backOff(System.nanoTime() - start);
         }
         return false;
     }
@@ -213,7 +210,7 @@ final class Transactor {
         sleep(OUTAGE_PAUSE);
     }
 
-    /** Another client may have won. The random pause starts at the duration of a commit, and grows with each conflict. */
+    /** Another client has won. The random pause starts at the duration of a commit, and grows with each conflict. */
     private void backOff(long commitNanos) {
         backoffNanos = Math.min(Math.max(backoffNanos, commitNanos), timeoutNanos / TIMEOUT_SLICES / BACKOFF_GROWTH)
                 * BACKOFF_GROWTH;

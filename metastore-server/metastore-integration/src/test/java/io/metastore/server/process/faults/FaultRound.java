@@ -266,7 +266,8 @@ final class FaultRound {
                 callsByWorkload.values().stream().flatMap(List::stream).toList();
         List<LeaseUse> leases = load.leases();
         Set<Long> expiring = leases.stream().map(LeaseUse::id).collect(Collectors.toSet());
-        report.addViolations(RevisionChecker.check(calls, log, expiring));
+        boolean recovered = plan.schedule().stream().anyMatch(step -> step.kind() == FaultKind.OLDER_DIRECTORY);
+        report.addViolations(RevisionChecker.check(calls, log, expiring, recovered));
         report.addViolations(LeaseChecker.check(leases, log, arrivals(load)));
         report.addChecks("leases checked", leases.size());
         report.addChecks("calls checked by revision", calls.size());

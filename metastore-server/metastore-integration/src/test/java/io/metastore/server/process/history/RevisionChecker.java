@@ -13,9 +13,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each value that a call puts starts with the call ID and a dot.
  */
 public final class RevisionChecker {
+
+    /** The clock counts this many revisions during the shortest election. No round writes as many in that time. */
+    private static final long MIN_SKIP = 10_000;
 
     private final List<Call> calls;
     private final EventLog log;
@@ -54,8 +59,13 @@ public final class RevisionChecker {
 
     /** Checks a history in which the given leases may expire, deleting keys without a call. */
     public static List<Violation> check(List<Call> calls, EventLog log, Set<Long> expiringLeases) {
+        return check(calls, log, expiringLeases, false);
+    }
+
+    /** @param recovered whether a member has run on an older copy, after which its cluster skips ahead to the clock */
+    public static List<Violation> check(List<Call> calls, EventLog log, Set<Long> expiringLeases, boolean recovered) {
         RevisionChecker checker = new RevisionChecker(calls, log, expiringLeases);
-        checker.checkGaps();
+        checker.checkGaps(recovered);
         checker.checkOwners();
         checker.checkAcknowledged();
         checker.checkResponses();
@@ -76,10 +86,10 @@ public final class RevisionChecker {
         return ((ResponseHeader) response.getField(field)).getRevision();
     }
 
-    private void checkGaps() {
+    private void checkGaps(boolean recovered) {
         long expected = 2;
         for (long revision : log.byRevision().keySet()) {
-            if (revision != expected) {
+            if (revision != expected && !(recovered && revision - expected >= MIN_SKIP)) {
                 report(Rule.REVISIONS_HAVE_NO_GAP, "revision %d follows %d".formatted(revision, expected - 1));
             }
             expected = revision + 1;
@@ -171,7 +181,9 @@ public final class RevisionChecker {
         Map<Long, String> ownerAt = new HashMap<>();
         revisionOf.forEach((id, revision) -> ownerAt.put(revision, id));
         ModelStore model = new ModelStore();
-        for (long revision = 1; revision <= log.lastRevision(); revision++) {
+        NavigableSet<Long> revisions = new TreeSet<>(log.byRevision().keySet());
+        revisions.addAll(completedAt.keySet());
+        for (long revision : revisions.headSet(log.lastRevision(), true)) {
             String owner = ownerAt.get(revision);
             if (owner != null) {
                 checkChange(model, byId.get(owner), revision);

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
@@ -291,6 +292,25 @@ class RevisionCheckerTest {
     }
 
     private record Broken(List<Call> calls, EventLog log) {}
+
+    @Test
+    void onlyARecoverySkipsRevisionsAndNeverJustAFew() {
+        assertThat(gapsBefore(10_000_000_000_000L, true)).isEmpty();
+        assertThat(gapsBefore(10_000_000_000_000L, false)).containsExactly(Rule.REVISIONS_HAVE_NO_GAP);
+        assertThat(gapsBefore(100, true)).containsExactly(Rule.REVISIONS_HAVE_NO_GAP);
+    }
+
+    private static List<Rule> gapsBefore(long revision, boolean recovered) {
+        EventLog log = new EventLog();
+        log.add(Event.newBuilder()
+                .setKv(KeyValue.newBuilder()
+                        .setKey(LockKeys.PREFIX.concat(ByteString.copyFromUtf8("a")))
+                        .setModRevision(revision))
+                .build());
+        return RevisionChecker.check(List.of(), log, Set.of(), recovered).stream()
+                .map(Violation::rule)
+                .toList();
+    }
 
     @Test
     void lockNeedsNoCallButMayBeCreatedOnlyOnce() {

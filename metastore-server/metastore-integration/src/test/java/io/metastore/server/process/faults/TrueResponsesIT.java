@@ -127,24 +127,25 @@ class TrueResponsesIT {
     }
 
     private void backUpSurvivor(ProcessCluster cluster) {
-        assertThat(save(cluster)).startsWith("Snapshot saved");
+        assertThat(save(cluster, "confirmed.db", 0)).startsWith("Snapshot saved");
         cluster.member(1).kill();
         cluster.member(2).kill();
-        assertThat(save(cluster))
+        assertThat(save(cluster, "confirmed.db", 1)).contains("confirmed.db was not replaced");
+        assertThat(save(cluster, "survivor.db", 0))
                 .startsWith("Warning: the member has no leader")
                 .contains("Snapshot saved");
     }
 
-    private String save(ProcessCluster cluster) {
+    private String save(ProcessCluster cluster, String file, int exitCode) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream print = new PrintStream(output, true, UTF_8);
         List<String> arguments = List.of(
                 "save",
-                directory.resolve("survivor.db").toString(),
+                directory.resolve(file).toString(),
                 "--endpoints=" + cluster.member(0).clientUrl());
         assertThat(SnapshotCommand.run(arguments, Map.of(), print, print))
                 .as("%s", output)
-                .isZero();
+                .isEqualTo(exitCode);
         return output.toString(UTF_8);
     }
 

@@ -142,7 +142,16 @@ public final class KvService {
         TxnChecks.check(txn.request(), maxTxnOps);
     }
 
+    /** A revision that this member has not reached can lie in a gap that it has not applied. */
     private void compact(CompactionRequest request, Answer answer) {
+        if (request.getRevision() > store.currentRevision()) {
+            writes.whenCurrent(answer, () -> proposeCompaction(request, answer));
+        } else {
+            proposeCompaction(request, answer);
+        }
+    }
+
+    private void proposeCompaction(CompactionRequest request, Answer answer) {
         OptionalLong target =
                 store.gaps().compactionFor(request.getRevision(), store.currentRevision(), store.compactedRevision());
         if (target.isEmpty()) {

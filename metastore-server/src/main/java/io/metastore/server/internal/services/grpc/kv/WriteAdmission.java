@@ -81,6 +81,11 @@ public final class WriteAdmission {
         }
     }
 
+    /** Runs a step once this member has applied all acknowledged writes. */
+    void whenCurrent(Answer answer, Runnable step) {
+        gate.linearizable(() -> runOrFail(answer, step), answer::fail);
+    }
+
     /** A compaction frees space, so it passes only the permission check. */
     void admitCompaction(Command command, Answer answer, Responder responder) {
         Command proposed = command;
@@ -155,7 +160,7 @@ public final class WriteAdmission {
                 reserveResponse(proposed);
             } else {
                 // This member may not have applied the grant yet.
-                gate.linearizable(() -> runOrFail(answer, this::authorizeWhenCurrent), answer::fail);
+                whenCurrent(answer, this::authorizeWhenCurrent);
             }
         }
 

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -40,6 +41,8 @@ public final class Lessor {
     private final Map<Long, Optional<Lease>> changes = new HashMap<>();
     private final List<Consumer<LeaseListener>> notifications = new ArrayList<>();
     private final LeaseKeys keys;
+
+    private final AtomicBoolean staleCheckpoints = new AtomicBoolean();
 
     public Lessor(KvEngine engine) {
         this(engine, null);
@@ -70,6 +73,15 @@ public final class Lessor {
      */
     public Collection<Lease> all() {
         return List.copyOf(leases.values());
+    }
+
+    /** Returns the leases whose checkpoints a recovery has outdated, once. The caller must renew them. */
+    public List<Lease> takeStaleCheckpoints() {
+        return staleCheckpoints.getAndSet(false)
+                ? leases.values().stream()
+                        .filter(lease -> lease.remainingSeconds() > 0)
+                        .toList()
+                : List.of();
     }
 
     public int size() {
@@ -165,6 +177,11 @@ public final class Lessor {
                 checkpoint(batch, id, 0);
             }
         }
+    }
+
+    /** Like {@link #clearCheckpoints}, but leaves the work to the next leader: see {@link #takeStaleCheckpoints}. */
+    public void markCheckpointsStale() {
+        staleCheckpoints.set(true);
     }
 
     /**

@@ -322,6 +322,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
             checkpoints.failWaiting();
             return MAX_PAUSE_NANOS;
         }
+        leases.takeStaleCheckpoints().forEach(lease -> renewAsLeader(lease.id()));
         checkpoints.write(term.getAsLong(), nanoTime.getAsLong());
         if (isRevoking()) {
             return MAX_PAUSE_NANOS; // its completion wakes this thread

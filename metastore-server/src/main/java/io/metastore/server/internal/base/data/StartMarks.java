@@ -14,7 +14,7 @@ import java.nio.file.Path;
 public final class StartMarks {
     private final Path member;
 
-    StartMarks(Path member) {
+    public StartMarks(Path member) {
         this.member = member;
     }
 

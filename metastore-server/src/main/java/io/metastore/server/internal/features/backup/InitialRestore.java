@@ -48,7 +48,8 @@ public final class InitialRestore {
             OptionalLong heapBytes = config.storageEngine() == ServerConfig.StorageEngine.MEMORY
                     ? OptionalLong.of(MemoryBudget.of(config).engineBytes())
                     : OptionalLong.empty();
-            new MemberRestore(settings, Progress.inLog()).restore(heapBytes);
+            new MemberRestore(settings, Progress.inLog())
+                    .restore(heapBytes, config.initialCluster().peerUrlsByName().size() > 1);
         } catch (IOException | ConfigException | EngineException failure) {
             throw new StartException(
                     StartException.Kind.RESTORE_FAILED,

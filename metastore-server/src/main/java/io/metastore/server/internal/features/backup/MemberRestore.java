@@ -6,6 +6,7 @@ import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.PeerUrlFile;
+import io.metastore.server.internal.base.data.StartMarks;
 import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.server.internal.replication.cluster.InitialMembers;
 import io.metastore.storage.bolt.BoltFile;
@@ -65,7 +66,7 @@ record MemberRestore(Settings settings, Progress progress) {
         try (lock) {
             try {
                 requireFree(); // another restore may have finished meanwhile
-                restore(OptionalLong.empty());
+                restore(OptionalLong.empty(), false);
             } finally {
                 Files.delete(settings.dataDir().resolve(LOCK));
                 if (!existed && isFree(settings.dataDir())) {
@@ -86,8 +87,12 @@ record MemberRestore(Settings settings, Progress progress) {
         }
     }
 
-    /** Like {@link #run}, but the caller holds the lock, and the data directory may have files other than a member's. See {@link StagedMember#write}. */
-    void restore(OptionalLong heapBytes) throws ConfigException, IOException, StartException {
+    /**
+     * Like {@link #run}, but the caller holds the lock, and the data directory may have files other than a member's. See {@link StagedMember#write}.
+     *
+     * @param onlyCopy whether the member must wait for a second voter before it serves
+     */
+    void restore(OptionalLong heapBytes, boolean onlyCopy) throws ConfigException, IOException, StartException {
         InitialCluster cluster = InitialCluster.of(settings.initialCluster(), settings.clusterToken());
         List<URI> ownUrls = cluster.requireFounder(settings.name(), InitialCluster.peerUrls(settings.peerUrls()));
         InitialMembers initial = InitialMembers.of(cluster, ownUrls);
@@ -120,6 +125,7 @@ record MemberRestore(Settings settings, Progress progress) {
             } else {
                 SnapshotChecksum.checkDuring(snapshot, IOException::new, write);
             }
+            new StartMarks(work.resolve("member")).noteOnlyCopy(onlyCopy);
             Files.move(work.resolve("member"), settings.dataDir().resolve("member"), StandardCopyOption.ATOMIC_MOVE);
             FileTrees.delete(work);
             Fsync.force(settings.dataDir());

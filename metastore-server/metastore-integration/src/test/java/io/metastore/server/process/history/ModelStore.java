@@ -50,6 +50,11 @@ public final class ModelStore {
         return keys;
     }
 
+    /** Advances to a revision that changes no key, as a recovery does. */
+    void skipTo(long later) {
+        revision = later;
+    }
+
     /** Executes the request, and increments the revision if a key changed. */
     Effect execute(Message request) {
         before.clear();

@@ -1,5 +1,8 @@
 package io.metastore.server.process.history;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.metastore.api.rpc.Event;
@@ -41,6 +44,8 @@ public final class RevisionChecker {
 
     /** The revisions at which a non-permanent lease expired or was revoked. */
     private final Set<Long> leaseEnds = new HashSet<>();
+
+    private final RangeSet<Long> skipped = TreeRangeSet.create();
 
     private RevisionChecker(List<Call> calls, EventLog log, Set<Long> expiringLeases) {
         this.calls = calls;
@@ -89,7 +94,9 @@ public final class RevisionChecker {
     private void checkGaps(boolean recovered) {
         long expected = 2;
         for (long revision : log.byRevision().keySet()) {
-            if (revision != expected && !(recovered && revision - expected >= MIN_SKIP)) {
+            if (recovered && revision - expected >= MIN_SKIP) {
+                skipped.add(Range.closedOpen(expected, revision));
+            } else if (revision != expected) {
                 report(Rule.REVISIONS_HAVE_NO_GAP, "revision %d follows %d".formatted(revision, expected - 1));
             }
             expected = revision + 1;
@@ -183,12 +190,16 @@ public final class RevisionChecker {
         ModelStore model = new ModelStore();
         NavigableSet<Long> revisions = new TreeSet<>(log.byRevision().keySet());
         revisions.addAll(completedAt.keySet());
+        skipped.asRanges().forEach(gap -> revisions.add(gap.upperEndpoint() - 1));
         for (long revision : revisions.headSet(log.lastRevision(), true)) {
             String owner = ownerAt.get(revision);
             if (owner != null) {
                 checkChange(model, byId.get(owner), revision);
             }
             model.replay(log.at(revision));
+            if (skipped.contains(revision)) {
+                model.skipTo(revision);
+            }
             for (Call call : completedAt.getOrDefault(revision, List.of())) {
                 checkResponse(model, call);
             }

@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -42,7 +41,7 @@ public final class Lessor {
     private final List<Consumer<LeaseListener>> notifications = new ArrayList<>();
     private final LeaseKeys keys;
 
-    private final AtomicBoolean staleCheckpoints = new AtomicBoolean();
+    private volatile Set<Long> staleCheckpoints = ConcurrentHashMap.newKeySet();
 
     public Lessor(KvEngine engine) {
         this(engine, null);
@@ -75,13 +74,9 @@ public final class Lessor {
         return List.copyOf(leases.values());
     }
 
-    /** Returns the leases whose checkpoints a recovery has outdated, once. The caller must renew them. */
-    public List<Lease> takeStaleCheckpoints() {
-        return staleCheckpoints.getAndSet(false)
-                ? leases.values().stream()
-                        .filter(lease -> lease.remainingSeconds() > 0)
-                        .toList()
-                : List.of();
+    /** The leases that still have a checkpoint from before a recovery. The leader must renew them. */
+    public Set<Long> withStaleCheckpoints() {
+        return Set.copyOf(staleCheckpoints);
     }
 
     public int size() {
@@ -166,22 +161,27 @@ public final class Lessor {
         findNow(id).ifPresent(lease -> {
             Lease checkpointed = lease.withRemaining(remainingSeconds);
             put(batch, checkpointed);
+            staleCheckpoints.remove(id);
             notifications.add(listener -> listener.checkpointed(checkpointed));
         });
     }
 
     /** Gives every lease its full TTL again. */
     public void clearCheckpoints(EngineBatch batch) {
-        for (long id : Sets.union(leases.keySet(), Set.copyOf(changes.keySet()))) {
-            if (findNow(id).filter(lease -> lease.remainingSeconds() > 0).isPresent()) {
-                checkpoint(batch, id, 0);
-            }
-        }
+        checkpointedNow().forEach(id -> checkpoint(batch, id, 0));
     }
 
-    /** Like {@link #clearCheckpoints}, but leaves the work to the next leader: see {@link #takeStaleCheckpoints}. */
+    /** Like {@link #clearCheckpoints}, but leaves the work to the leader: see {@link #withStaleCheckpoints}. */
     public void markCheckpointsStale() {
-        staleCheckpoints.set(true);
+        staleCheckpoints = Sets.newConcurrentHashSet(checkpointedNow());
+    }
+
+    private List<Long> checkpointedNow() {
+        return Sets.union(leases.keySet(), changes.keySet()).stream()
+                .filter(id -> findNow(id)
+                        .filter(lease -> lease.remainingSeconds() > 0)
+                        .isPresent())
+                .toList();
     }
 
     /**
@@ -192,6 +192,7 @@ public final class Lessor {
         batch.delete(Bucket.LEASE, LeaseKeys.idBytes(id));
         changes.put(id, Optional.empty());
         keys.revoked(id);
+        staleCheckpoints.remove(id);
         notifications.add(listener -> listener.revoked(id));
     }
 
@@ -237,6 +238,7 @@ public final class Lessor {
      */
     public void reload() {
         keys.forgetAll();
+        staleCheckpoints.clear();
         changes.clear();
         notifications.clear();
         leases.clear();

@@ -622,6 +622,7 @@ class LeaseKeeperTest {
         keeper.round();
 
         assertThat(log.state.leases().find(1)).contains(new Lease(1, 10, 0));
+        assertThat(log.state.leases().withStaleCheckpoints()).isEmpty();
         assertThat(queue.remainingNanos(1).orElseThrow())
                 .isGreaterThanOrEqualTo(Duration.ofSeconds(10).toNanos());
     }

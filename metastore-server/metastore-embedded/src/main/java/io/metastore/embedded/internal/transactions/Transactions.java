@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.leases.Leases;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -14,10 +15,14 @@ import org.jspecify.annotations.Nullable;
 /** The state that the transactions of one login share. Thread-safe. */
 public final class Transactions {
     final CommitMarkers markers;
+    final Backoffs backoffs = new Backoffs();
 
     /** After a conflict, transactions that write the same key take turns. Otherwise all but one would fail each time. */
     final LoadingCache<ByteString, Turn> turns =
             CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(Turn::new));
+
+    /** A transaction that runs alone has lost to another client, so a turn would not help it. */
+    final AtomicInteger running = new AtomicInteger();
 
     // Until these values of System.nanoTime, transactions that add a job, or have any put, are refused without a
     // request.
@@ -37,7 +42,12 @@ public final class Transactions {
     }
 
     public <T extends @Nullable Object> T run(KvCalls kv, Function<Transaction, T> function) {
-        return new Transactor(this, kv).run(function);
+        running.incrementAndGet();
+        try {
+            return new Transactor(this, kv).run(function);
+        } finally {
+            running.decrementAndGet();
+        }
     }
 
     /** Makes the transaction fail with {@link io.metastore.embedded.client.QueueFullException} if the store is nearly full. */

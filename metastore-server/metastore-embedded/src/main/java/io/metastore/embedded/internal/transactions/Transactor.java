@@ -103,10 +103,10 @@ final class Transactor {
             return false;
         }
         requireTime(start, conflicts());
-        if (turns.isEmpty() && !attempt.writtenKeys().isEmpty()) {
+        if (turns.isEmpty() && !attempt.writtenKeys().isEmpty() && shared.running.get() > 1) {
             awaitTurns(attempt);
         } else {
-            backOff(System.nanoTime() - start);
+            backOff(attempt.writtenKeys(), System.nanoTime() - start);
         }
         return false;
     }
@@ -211,11 +211,13 @@ final class Transactor {
     }
 
     /** Another client has won. The random pause starts at the duration of a commit, and grows with each conflict. */
-    private void backOff(long commitNanos) {
-        backoffNanos = Math.min(Math.max(backoffNanos, commitNanos), timeoutNanos / TIMEOUT_SLICES / BACKOFF_GROWTH)
-                * BACKOFF_GROWTH;
+    private void backOff(List<ByteString> keys, long commitNanos) {
+        long longest = timeoutNanos / TIMEOUT_SLICES;
+        long grown = Math.min(Math.max(backoffNanos, commitNanos), longest / BACKOFF_GROWTH) * BACKOFF_GROWTH;
+        backoffNanos = Math.min(longest, Math.max(grown, shared.backoffs.remainingNanos(keys, System.nanoTime())));
         sleep(Duration.ofNanos(
                 Math.min(ThreadLocalRandom.current().nextLong(backoffNanos + 1), Math.max(0, nanosLeft()))));
+        shared.backoffs.remember(keys, backoffNanos, System.nanoTime());
     }
 
     private void sleep(Duration pause) {

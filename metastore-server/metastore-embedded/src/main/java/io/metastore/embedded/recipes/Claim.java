@@ -64,6 +64,10 @@ public final class Claim implements AutoCloseable {
         return Condition.modifiedAt(keys.claim(id()), job.claimRevision());
     }
 
+    Condition jobIsUnchanged() {
+        return Condition.modifiedAt(keys.job(id()), job.revision());
+    }
+
     /** Returns a number that is greater for each later claim of this job, so that other systems can reject an earlier one. */
     public long fencingToken() {
         return job.claimRevision();
@@ -93,7 +97,7 @@ public final class Claim implements AutoCloseable {
         try {
             claims.client.transact(tx -> {
                 tx.require(guard());
-                tx.require(Condition.modifiedAt(keys.job(id()), job.revision()));
+                tx.require(jobIsUnchanged());
                 tx.delete(keys.job(id()));
                 tx.delete(keys.claim(id()));
                 tx.delete(keys.state(id()));

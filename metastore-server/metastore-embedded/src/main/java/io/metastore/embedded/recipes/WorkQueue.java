@@ -36,7 +36,7 @@ public final class WorkQueue implements AutoCloseable {
 
     final QueueKeys keys;
     final LongAdder failures = new LongAdder();
-    private final MetaStoreClient client;
+    final MetaStoreClient client;
     private final Duration ttl;
 
     /** Written under this. */

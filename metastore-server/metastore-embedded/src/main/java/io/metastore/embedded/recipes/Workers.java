@@ -1,15 +1,20 @@
 package io.metastore.embedded.recipes;
 
 import com.google.common.base.Ascii;
+import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.Txn;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -141,16 +146,8 @@ public final class Workers implements AutoCloseable {
     /** Moves the job to the dead letters. If that fails, the job returns to the queue, and its next claim tries again. */
     private void bury(Claim job, String error, @Nullable Throwable cause) {
         var unused = Thread.interrupted();
-        QueueKeys dead = queue.keys.deadLetters();
         try {
-            boolean moved = job.complete(tx -> {
-                String id = job.id();
-                while (tx.get(dead.job(id)).isPresent()) {
-                    id += "-" + job.fencingToken();
-                }
-                tx.put(dead.job(id), job.valueBytes());
-                tx.put(dead.error(id), Ascii.truncate(error, MAX_ERROR_CHARS, "..."));
-            });
+            boolean moved = moveToDeadLetters(job, Ascii.truncate(error, MAX_ERROR_CHARS, "..."));
             if (moved) {
                 queue.failures.add(job.attempt() == maxAttempts ? 1 : 0);
                 LOG.error(
@@ -169,6 +166,40 @@ public final class Workers implements AutoCloseable {
                     failure.getMessage(),
                     cause);
         }
+    }
+
+    private boolean moveToDeadLetters(Claim job, String error) {
+        QueueKeys dead = queue.keys.deadLetters();
+        try {
+            return job.complete(tx -> {
+                String id = deadId(job, other -> tx.get(dead.job(other)).isEmpty());
+                tx.put(dead.job(id), job.valueBytes());
+                tx.put(dead.error(id), error);
+            });
+        } catch (RejectedException rejected) {
+            if (rejected.reason() != Reason.INVALID_REQUEST) {
+                throw rejected;
+            }
+        }
+        // The value leaves no room in a request, so it gets one of its own. A later claim finds this copy, and repeats
+        // the steps.
+        MetaStoreClient client = queue.client;
+        String id = deadId(job, other -> client.get(dead.job(other))
+                .filter(found -> !Arrays.equals(found.valueBytes(), job.valueBytes()))
+                .isEmpty());
+        return Stream.of(Op.put(dead.error(id), error), Op.put(dead.job(id), job.valueBytes()))
+                        .allMatch(put -> client.commit(Txn.when(job.guard(), job.jobIsUnchanged())
+                                        .then(put))
+                                .succeeded())
+                && job.complete();
+    }
+
+    private static String deadId(Claim job, Predicate<String> isFree) {
+        String id = job.id();
+        while (!isFree.test(id)) {
+            id += "-" + job.fencingToken();
+        }
+        return id;
     }
 
     /**

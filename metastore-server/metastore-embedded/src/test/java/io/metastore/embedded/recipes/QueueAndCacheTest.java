@@ -3,6 +3,7 @@ package io.metastore.embedded.recipes;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.metastore.embedded.Checks;
 import io.metastore.embedded.MetaStore;
@@ -36,6 +37,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -150,6 +152,31 @@ class QueueAndCacheTest {
         assertThat(client.count(Query.prefix("q/dead/"))).isZero();
         assertThat(client.scan("q/state/")).isNotEmpty().allMatch(state -> state.value()
                 .startsWith("0 "));
+    }
+
+    @Test
+    void jobThatLeavesNoRoomForItsErrorBecomesADeadLetter() throws Exception {
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
+            int bytes = 3 << 19; // the request limit
+            while (catchThrowable(addOf(queue, bytes)) != null) {
+                bytes -= 16;
+            }
+            queue.consume(1, 1, job -> {
+                throw new IllegalStateException("expected by the test ".repeat(40));
+            });
+            await(() -> queue.size() == 0);
+
+            try (WorkQueue dead = queue.deadLetters();
+                    Claim letter = dead.take()) {
+                assertThat(letter.valueBytes().length).isEqualTo(bytes);
+                assertThat(letter.error().orElseThrow()).contains("expected by the test");
+                assertThat(dead.size()).isOne();
+            }
+        }
+    }
+
+    private static ThrowingCallable addOf(WorkQueue queue, int bytes) {
+        return () -> queue.add(new byte[bytes]);
     }
 
     @Test

@@ -51,11 +51,11 @@ public final class Restore {
     /** The revision of the latest {@link RevisionBump}. */
     private long emptyRevision;
 
-    private Restore(KvEngine engine, LongConsumer progress) {
+    private Restore(KvEngine engine, long fileBytes, LongConsumer progress) {
         this.engine = engine;
         this.lessor = new Lessor(engine);
         this.batch = engine.newBatch();
-        this.history = new HistoryImport(engine, new Attachments());
+        this.history = new HistoryImport(engine, new Attachments(), fileBytes);
         this.progress = progress;
     }
 
@@ -69,9 +69,11 @@ public final class Restore {
     public static void into(
             KvEngine engine, BoltFile file, List<Member> members, long bumpRevision, LongConsumer progress)
             throws IOException {
-        Restore restore = new Restore(engine, progress);
-        file.walk(restore.new Entries());
-        restore.finish(new EtcdSnapshotReader(file), members, bumpRevision);
+        Restore restore = new Restore(engine, file.totalBytes(), progress);
+        try (restore.history) {
+            file.walk(restore.new Entries());
+            restore.finish(new EtcdSnapshotReader(file), members, bumpRevision);
+        }
     }
 
     /** Adds the state of a standby, which {@link #into} omits, so that the standby's log can be replayed. */

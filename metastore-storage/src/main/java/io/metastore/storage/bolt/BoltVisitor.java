@@ -18,4 +18,9 @@ public interface BoltVisitor {
     default boolean skipsBucket() {
         return false;
     }
+
+    /** Like {@link #skipsBucket}, but for all entries of the bucket except its last. */
+    default boolean skipsToLastEntry() {
+        return false;
+    }
 }

@@ -28,7 +28,7 @@ final class TreeWalk {
     }
 
     void walk(long rootPage, BoltVisitor visitor) throws IOException {
-        walk(page(rootPage), new Bounds(null, null), 0, new Root(visitor));
+        walk(page(rootPage), new Bounds(null, null), 0, false, new Root(visitor));
     }
 
     /** Visits the entries of leaf pages. */
@@ -45,13 +45,13 @@ final class TreeWalk {
         }
     }
 
-    private void walk(BoltPage page, Bounds bounds, int level, Leaves leaves) throws IOException {
+    private void walk(BoltPage page, Bounds bounds, int level, boolean onlyLast, Leaves leaves) throws IOException {
         if (level == MAX_LEVELS) {
             throw new BoltException(String.format(Locale.ROOT, "page %d: more than %d levels", page.id(), MAX_LEVELS));
         }
         heldBytes += page.size();
         byte[] previous = null;
-        for (int i = 0; i < page.count(); i++) {
+        for (int i = onlyLast ? Math.max(0, page.count() - 1) : 0; i < page.count(); i++) {
             byte[] key = page.key(i);
             if (!bounds.contains(key) || (previous != null && Arrays.compareUnsigned(previous, key) >= 0)) {
                 throw new BoltException(String.format(Locale.ROOT, "page %d: key %d is out of order", page.id(), i));
@@ -61,7 +61,7 @@ final class TreeWalk {
                 leaves.entry(page, i, key);
             } else {
                 byte[] next = i + 1 < page.count() ? page.key(i + 1) : bounds.to();
-                walk(page(page.child(i)), new Bounds(key, next), level + 1, leaves);
+                walk(page(page.child(i)), new Bounds(key, next), level + 1, onlyLast, leaves);
             }
         }
         heldBytes -= page.size();
@@ -101,7 +101,7 @@ final class TreeWalk {
             if (root == 0) {
                 top.usedBytes(top.size());
             }
-            walk(top, new Bounds(null, null), 0, (page, i, key) -> {
+            walk(top, new Bounds(null, null), 0, visitor.skipsToLastEntry(), (page, i, key) -> {
                 if (page.isBucket(i)) {
                     throw new BoltException(String.format(Locale.ROOT, "page %d: a bucket within a bucket", page.id()));
                 }

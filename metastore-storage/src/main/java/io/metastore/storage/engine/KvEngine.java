@@ -35,6 +35,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
      */
     void write(EngineBatch batch);
 
+    /** Starts to fill a bucket faster than batches would. The caller must close the result before the engine. */
+    default BulkLoad load(Bucket bucket) {
+        return new BatchedLoad(this, bucket);
+    }
+
     /** Whether the engine delays writes, because its flushes or compactions have fallen behind. May block briefly. */
     default boolean isWriteStalled() {
         return false;

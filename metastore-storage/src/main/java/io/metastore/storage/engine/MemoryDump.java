@@ -16,20 +16,23 @@ import java.util.zip.CheckedOutputStream;
 final class MemoryDump {
     static final String FILE = "memory.dump";
     private static final int END = -1;
+    private static final int BUFFER_BYTES = 64 << 10;
 
     private MemoryDump() {}
 
     static void write(EngineSnapshot content, Path directory) {
         try {
             Files.createDirectory(directory);
+            CRC32C checksum = new CRC32C();
             try (var file = Files.newOutputStream(directory.resolve(FILE));
-                    var checked = new CheckedOutputStream(new BufferedOutputStream(file), new CRC32C());
-                    var out = new DataOutputStream(checked)) {
+                    var out = new DataOutputStream(
+                            new BufferedOutputStream(new CheckedOutputStream(file, checksum), BUFFER_BYTES))) {
                 for (Bucket bucket : Bucket.values()) {
                     writeBucket(content, bucket, out);
                 }
                 out.writeByte(END);
-                out.writeLong(checked.getChecksum().getValue());
+                out.flush();
+                out.writeLong(checksum.getValue());
             }
         } catch (IOException failure) {
             throw new EngineException("checkpoint to " + directory + " failed", failure);
@@ -40,12 +43,15 @@ final class MemoryDump {
         try (Cursor cursor = content.cursor(bucket, null, null)) {
             while (cursor.next()) {
                 out.writeByte(bucket.id());
-                out.writeInt(cursor.key().length);
-                out.write(cursor.key());
-                out.writeInt(cursor.value().length);
-                out.write(cursor.value());
+                writeBytes(cursor.key(), out);
+                writeBytes(cursor.value(), out);
             }
         }
+    }
+
+    private static void writeBytes(byte[] bytes, DataOutputStream out) throws IOException {
+        out.writeInt(bytes.length);
+        out.write(bytes);
     }
 
     /** The checksum comes last, so the caller must discard the records if this fails. */

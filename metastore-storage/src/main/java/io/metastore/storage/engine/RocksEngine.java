@@ -172,6 +172,12 @@ public final class RocksEngine implements KvEngine {
     }
 
     @Override
+    public BulkLoad load(Bucket bucket) {
+        guard.enter();
+        return new RocksBulkLoad(this, database, bucket, 2 * RocksFamilies.fileBytes(config));
+    }
+
+    @Override
     public boolean isWriteStalled() {
         if (!guard.tryEnter()) {
             return false;
@@ -422,7 +428,7 @@ public final class RocksEngine implements KvEngine {
         }
     }
 
-    private EngineException failed(String operation, Exception failure) {
+    EngineException failed(String operation, Exception failure) {
         return new EngineException(
                 String.format(Locale.ROOT, "%s: %s failed: %s", directory, operation, failure.getMessage()), failure);
     }

@@ -5,37 +5,55 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.engine.Bucket;
+import io.metastore.storage.engine.BulkLoad;
+import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
 import io.metastore.storage.mvcc.internal.cache.InlineValues;
-import io.metastore.storage.mvcc.internal.cache.RecordCache;
 import io.metastore.storage.mvcc.internal.count.KeyCounts;
+import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.Meta;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import io.metastore.storage.mvcc.internal.record.SizeAccount;
-import java.util.LinkedHashMap;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Imports changes with preassigned revisions into an empty engine. They are visible only to a store
- * opened after {@link #finish}. Not thread-safe.
+ * Imports changes with preassigned revisions into an empty engine. They are visible only to a store opened after {@link #finish}.
+ * History arrives in order, and is loaded in bulk. Not thread-safe.
  */
-public final class HistoryImport {
-    private static final int BATCH_BYTES = 1 << 20;
-    private static final long CACHE_BYTES =
-            Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
+public final class HistoryImport implements AutoCloseable {
+    /** Small enough that the garbage collector rarely finds the rows of a batch alive. */
+    private static final int BATCH_BYTES = 128 << 10;
+    /** Gives a record of 100 bytes 25 bits of the filter. */
+    private static final int INPUT_BYTES_PER_FILTER_BIT = 4;
+
+    private static final long MAX_FILTER_BITS =
+            Math.min(1 << 30, Runtime.getRuntime().maxMemory());
     private static final int KEYS_PER_BLOCK = 128;
 
     private final KvEngine engine;
     private final EngineBatch batch;
     private final LeaseListener leases;
-    private final CurrentKeys keys;
-    private final byte[] scratch = new byte[RecordHeader.MAX_HEADER_BYTES];
-    private final Map<Key, KeyVersion> pending = new LinkedHashMap<>();
+    private final BulkLoad records;
+    private final History history;
+    private final InlineValues inline;
+
+    private final byte[] scratch = new byte[CurrentRecord.MAX_NUMBERS_BYTES];
+
+    /** The rows of {@code kv} in the batch. */
+    private final Map<Key, byte[]> pending = new HashMap<>();
+    /** Has the bit of each key that was added, which spares most new keys a lookup. */
+    private final BitSet filter;
+
+    private final int filterBits;
+
     private long lastMain;
     private long lastSub = -1;
     private long bytesInUse;
@@ -52,16 +70,16 @@ public final class HistoryImport {
         void written();
     }
 
-    public HistoryImport(KvEngine engine, LeaseListener leases) {
+    /** @param inputBytes about the size of all changes */
+    public HistoryImport(KvEngine engine, LeaseListener leases, long inputBytes) {
         this.engine = engine;
         this.batch = engine.newBatch();
         this.leases = leases;
-        History history = new History(engine);
-        this.keys = new CurrentKeys(
-                engine,
-                new RecordCache(CACHE_BYTES, 0, null, history),
-                history,
-                new InlineValues(MvccConfig.DEFAULT, () -> bytesInUse));
+        this.history = new History(engine);
+        this.inline = new InlineValues(MvccConfig.DEFAULT, () -> bytesInUse);
+        this.filterBits = (int) Math.min(MAX_FILTER_BITS, inputBytes / INPUT_BYTES_PER_FILTER_BIT + 1);
+        this.filter = new BitSet(filterBits);
+        this.records = engine.load(Bucket.REV);
     }
 
     /**
@@ -78,10 +96,7 @@ public final class HistoryImport {
         lastSub = sub;
         KeyValue parsed = parse(main, tombstone, keyValue);
         Key key = Key.of(parsed.getKey().toByteArray());
-        KeyVersion before = pending.get(key);
-        if (before == null) {
-            before = keys.newestForWriter(key);
-        }
+        KeyVersion before = newestOf(key);
         RecordHeader superseded = before == null ? null : before.record();
         RecordHeader record = new RecordHeader(
                 main,
@@ -92,22 +107,49 @@ public final class HistoryImport {
                 superseded == null ? 0 : superseded.keyValueBytes(),
                 keyValue.length);
         KeyVersion version = KeyVersion.parse(key, record, keyValue, 0);
-        batch.put(Bucket.REV, History.key(main, sub), scratch, record.encodeHeader(scratch), keyValue);
-        pending.put(key, version);
+        int headerBytes = record.encodeHeader(scratch);
+        byte[] stored = Arrays.copyOf(scratch, headerBytes + keyValue.length);
+        System.arraycopy(keyValue, 0, stored, headerBytes, keyValue.length);
+        records.put(History.key(main, sub), stored);
+        putRow(
+                key,
+                tombstone || inline.allows(keyValue.length)
+                        ? stored
+                        : Arrays.copyOf(scratch, CurrentRecord.encodeNumbers(version, scratch)));
         bytesInUse += record.cost();
         long leaseBefore = before == null || before.isTombstone() ? 0 : before.lease();
         if (leaseBefore != parsed.getLease()) {
             leases.moved(batch, key, leaseBefore, parsed.getLease());
         }
-        if (batch.bytes() >= BATCH_BYTES) {
-            write();
+        writeIfFull();
+    }
+
+    private @Nullable KeyVersion newestOf(Key key) {
+        if (!filter.get(bitOf(key))) {
+            return null;
         }
+        byte[] row = pending.get(key);
+        if (row == null) {
+            row = engine.get(Bucket.KV, key.bytes());
+        }
+        return row == null ? null : CurrentRecord.decodeNumbers(key, row, 0, row.length, history);
+    }
+
+    private void putRow(Key key, byte[] row) {
+        batch.put(Bucket.KV, key.bytes(), row);
+        pending.put(key, row);
+        filter.set(bitOf(key));
+    }
+
+    private int bitOf(Key key) {
+        return Math.floorMod(key.hashCode(), filterBits);
     }
 
     /**
      * Writes the remaining records, the compaction marks and the store's metadata.
      */
     public void finish(CompactionMarks marks) {
+        records.finish();
         write();
         if (marks.scheduled() >= 0) {
             Meta.SCHEDULED_COMPACTION.put(batch, marks.scheduled());
@@ -128,17 +170,16 @@ public final class HistoryImport {
     private void count(long revision) {
         Key blockStart = Key.of(new byte[0]);
         long inBlock = 0;
-        try (CurrentKeys.Scan scan = keys.scan(KeyRange.ALL, false)) {
-            while (scan.next()) {
-                if (scan.record().tombstone()) {
+        try (Cursor rows = engine.bulkCursor(Bucket.KV, null, null)) {
+            while (rows.next()) {
+                var unused = rows.peekValue(scratch);
+                if (RecordHeader.kindOf(scratch[0]) == RecordHeader.Kind.TOMBSTONE) {
                     continue;
                 }
                 if (inBlock == KEYS_PER_BLOCK) {
                     KeyCounts.putCount(batch, blockStart, inBlock, revision);
-                    if (batch.bytes() >= BATCH_BYTES) {
-                        write();
-                    }
-                    blockStart = scan.key();
+                    writeIfFull();
+                    blockStart = Key.of(rows.key());
                     inBlock = 0;
                 }
                 inBlock++;
@@ -148,11 +189,20 @@ public final class HistoryImport {
         Meta.COUNTED.put(batch, revision);
     }
 
+    @Override
+    public void close() {
+        records.close();
+    }
+
+    private void writeIfFull() {
+        if (batch.bytes() >= BATCH_BYTES) {
+            write();
+        }
+    }
+
     private void write() {
-        pending.values().forEach(version -> keys.put(batch, version));
         engine.write(batch);
         batch.clear();
-        pending.values().forEach(keys::written);
         pending.clear();
         leases.written();
     }

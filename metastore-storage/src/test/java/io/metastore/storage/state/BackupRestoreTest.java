@@ -17,9 +17,11 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
+import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.mvcc.HistoryWalk;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
@@ -35,6 +37,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -113,6 +116,37 @@ class BackupRestoreTest {
                 assertThat(StateDigest.hashesOf(restored).get(1))
                         .isEqualTo(StateDigest.hashesOf(original.state).get(1));
                 assertThat(restored.dbSizeInUse()).isPositive();
+            }
+        }
+    }
+
+    /** The history fills several table files, and a key's previous version is in the same batch, in an earlier one or absent. */
+    @Test
+    void bulkLoadIntoRocksDbKeepsEveryVersion() throws IOException {
+        Random random = new Random(7);
+        try (Machine original = new Machine()) {
+            for (int i = 0; i < 200; i++) {
+                String key = "k" + random.nextInt(40);
+                original.apply(
+                        random.nextInt(5) == 0
+                                ? Commands.delete(key)
+                                : Commands.put(
+                                        key + "=" + "v".repeat(random.nextBoolean() ? 10 : random.nextInt(500_000))));
+            }
+            Path file = write(original, () -> {});
+            Path state = directory.resolve("state");
+            EngineConfig small = EngineConfig.ofNativeBytes(8 << 20);
+            try (KvEngine engine = RocksEngine.open(state, small)) {
+                restore(engine, file, 0).close();
+            }
+
+            assertThat(state).isDirectoryNotContaining("glob:**.tmp");
+            try (KvEngine engine = RocksEngine.open(state, small);
+                    StateMachine restored = StateMachine.open(engine, MvccConfig.DEFAULT)) {
+                assertSameHistory(original.state, restored);
+                assertThat(StateDigest.hashesOf(restored).get(1))
+                        .isEqualTo(StateDigest.hashesOf(original.state).get(1));
+                assertThat(restored.dbSizeInUse()).isEqualTo(original.state.dbSizeInUse());
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.metastore.server.internal.features.backup;
 
 import io.metastore.raft.DirectoryLock;
+import io.metastore.raft.RaftNode;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.StartException;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,6 +62,7 @@ record MemberRestore(Settings settings, Progress progress) {
      * @throws IOException if the directory is not empty or the snapshot is corrupt; the restore then removes its files
      */
     void run() throws ConfigException, IOException, StartException {
+        var unused = CompletableFuture.runAsync(RaftNode::preload); // on another core, before the Raft files need it
         requireFree();
         boolean existed = Files.exists(settings.dataDir());
         DirectoryLock lock = DataDirectory.lockForRestore(settings.dataDir());

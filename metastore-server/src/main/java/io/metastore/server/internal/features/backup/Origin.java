@@ -101,6 +101,11 @@ public record Origin(long index, long term, long revision, long millis, long par
         }
 
         @Override
+        public boolean skipsToLastEntry() {
+            return bucket.equals("key");
+        }
+
+        @Override
         public void entry(byte[] key, byte[] value) {
             if (bucket.equals("key")) {
                 revision = Math.max(revision, number(key));

@@ -20,7 +20,7 @@ public final class InlineValues {
         this.storeBytes = storeBytes;
     }
 
-    boolean allows(int keyValueBytes) {
+    public boolean allows(int keyValueBytes) {
         return keyValueBytes <= config.maxWholeBytes()
                 && (keyValueBytes <= TINY_BYTES || storeBytes.getAsLong() <= config.cacheBytes());
     }

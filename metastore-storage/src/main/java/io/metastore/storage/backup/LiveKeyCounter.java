@@ -1,12 +1,11 @@
 package io.metastore.storage.backup;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
-import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import java.util.zip.CRC32C;
 
 /**
- * Counts the keys whose last change is a put, in bounded memory. It keeps a 126-bit digest of each key. If the digests do
+ * Counts the keys whose last change is a put, in bounded memory. It keeps a 95-bit digest of each key. If the digests do
  * not fit, it counts one range of them per pass over the changes. Not thread-safe.
  */
 final class LiveKeyCounter {
@@ -18,7 +17,7 @@ final class LiveKeyCounter {
 
     private static final long LIVE = 1;
 
-    private final MessageDigest sha256;
+    private final CRC32C crc = new CRC32C();
     private final int maxSlots;
     /** An open-addressing table with two longs per slot. */
     private long[] table = new long[2 * MIN_SLOTS];
@@ -32,18 +31,16 @@ final class LiveKeyCounter {
     /** @param maxBytes the size limit of the table; rebuilding it takes as much again */
     LiveKeyCounter(long maxBytes) {
         maxSlots = Integer.highestOneBit((int) Math.max(MIN_SLOTS, Math.min(MAX_SLOTS, maxBytes / SLOT_BYTES)));
-        try {
-            sha256 = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible);
-        }
     }
 
     /** Adds the next change. */
     void add(ByteString key, boolean live) {
-        sha256.update(key.asReadOnlyByteBuffer());
-        ByteBuffer digest = ByteBuffer.wrap(sha256.digest());
-        put(digest.getLong() >>> 1, (digest.getLong() & ~LIVE) | USED | (live ? LIVE : 0));
+        byte[] bytes = key.toByteArray();
+        crc.reset();
+        crc.update(bytes);
+        put(
+                Hashing.farmHashFingerprint64().hashBytes(bytes).asLong() >>> 1,
+                crc.getValue() << Integer.SIZE | USED | (live ? LIVE : 0));
         while (used > slots() / 4 * 3) {
             if (slots() < maxSlots) {
                 rebuild(2 * slots());

@@ -24,6 +24,7 @@ import java.util.zip.CRC32C;
 public record SnapshotStatus(int hash, long revision, int totalKeys, long totalBytes, String version) {
     private static final int REVISION_BYTES = 2 * Long.BYTES + 1;
     private static final int KEY_TABLE_HEAP_SHARE = 4;
+    private static final int PROGRESS_STEP = 1 << 20;
 
     /**
      * Reads the whole file, which also checks its structure. If the heap cannot hold 16 bytes for each key,
@@ -56,6 +57,7 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
         private final LiveKeyCounter live;
         private final LongConsumer progress;
         private long bytes;
+        private long reportedBytes;
         private String bucket = "";
         private long revision;
         private String version = "";
@@ -75,7 +77,10 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
         public void entry(byte[] key, byte[] value) throws IOException {
             crc.update(key);
             crc.update(value);
-            progress.accept(bytes);
+            if (bytes == 0 || bytes - reportedBytes >= PROGRESS_STEP) {
+                reportedBytes = bytes;
+                progress.accept(bytes);
+            }
             bytes += key.length + value.length;
             if (bucket.equals(EtcdSchema.KEY)) {
                 change(key, value);

@@ -6,6 +6,9 @@ partial=$cache_dir/training-$$
 trap 'rm -f "$partial" "$partial".*' EXIT
 trap 'exit 1' HUP INT TERM
 
+# The operator's settings must not reach the run's members and commands.
+for name in $(env | sed -n 's/^\(ETCD[A-Z]*_[A-Z0-9_]*\)=.*/\1/p'); do unset "$name"; done
+
 # A member compiles the same methods as the run, from their profiles, once it has called them.
 compiler_commands() {
   cat "$home/libexec/compiler-commands"
@@ -24,12 +27,14 @@ compiler_commands() {
 }
 
 if [ "$major" = 25 ]; then
-  compiler_commands > "$partial.commands"
+  compiler_commands > "$partial.compiler"
   # The thresholds keep start-up code out of the cache, and admit code that runs once per request.
-  "$java" -XX:+UnlockDiagnosticVMOptions "-XX:CompileCommandFile=$partial.commands" \
+  "$java" -XX:+UnlockDiagnosticVMOptions "-XX:CompileCommandFile=$partial.compiler" \
     "-XX:CompilerDirectivesFile=$home/libexec/blocking-c1.json" -XX:Tier0InvokeNotifyFreqLog=10 \
     -XX:Tier3InvocationThreshold=1000 -XX:Tier3CompileThreshold=20000 -XX:Tier4InvocationThreshold=2000 \
     -XX:Tier3DelayOn=1000000 "-XX:AOTCacheOutput=$partial" "$@" || exit
+  # Without linking, a command loads only the classes that it uses.
+  "$java" -XX:-AOTClassLinking "-XX:AOTCacheOutput=$partial.commands" "$@" commands || exit
   require_cache=-XX:AOTMode=on
 else
   # A CDS archive holds only classes.
@@ -38,14 +43,24 @@ else
   require_cache=-Xshare:on
 fi
 
-# The exit code does not cover the cache: JDK 25 writes it in a child process, and ignores that process's failure.
-if [ ! -s "$partial" ] || ! "$java" "$require_cache" "$read_cache=$partial" --dry-run "$@"; then
-  fail "the JVM cannot use the cache that it wrote, so none was installed; check the free memory and disk space"
-fi
+# Usage: require_usable FILE ARGUMENTS... The exit code of a run does not cover its cache: JDK 25 writes it in a child process, and
+# ignores that process's failure.
+require_usable() {
+  file=$1
+  shift
+  if [ ! -s "$file" ] || ! "$java" "$require_cache" "$read_cache=$file" --dry-run "$@"; then
+    fail "the JVM cannot use the cache that it wrote, so none was installed; check the free memory and disk space"
+  fi
+}
 
-# Concurrent starts see a complete cache or none, also after a power failure.
+# Concurrent starts see complete caches or none, also after a power failure. They look for the member's cache, so it comes last.
+require_usable "$partial" "$@"
+if [ "$major" = 25 ]; then
+  require_usable "$partial.commands" "$@"
+  sync "$partial.commands" && mv -f "$partial.commands" "$cache-commands" || exit
+fi
 sync "$partial" && mv -f "$partial" "$cache" || exit
 for stale in "$cache_dir/trained-$version" "$cache_dir/trained-$version"-*; do
-  if [ "$stale" != "$cache" ]; then rm -f "$stale"; fi
+  if [ "${stale%-commands}" != "$cache" ]; then rm -f "$stale"; fi
 done
 printf 'wrote the start-up cache %s\n' "$cache"

@@ -49,6 +49,10 @@ public final class Commands {
             // Flag parsing and log set-up are part of every start, so the training run includes them.
             return runConfigured(List.of(), Map.of(), (config, log) -> TrainingRun.run(System.out, System.err));
         }
+        if (line.equals(List.of(TrainingRun.NAME, CommandTraining.NAME))) {
+            LogSetup.forSubcommand();
+            return CommandTraining.run(System.err);
+        }
         CompilerPriority.start();
         shortenDnsCache();
         // The server does not use SNI, and the JDK fails the handshake for names that Go clients send, such as etcd_1.

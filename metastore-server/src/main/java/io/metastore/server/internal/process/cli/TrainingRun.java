@@ -45,8 +45,6 @@ final class TrainingRun {
     /** Shortens the run where only the classes are needed. */
     private static final int MAX_ROUNDS = Integer.getInteger("metastore.training.rounds", Integer.MAX_VALUE);
 
-    private static final int LAST_TESTED_JDK = 25;
-
     private final Path directory;
     private final Process client;
     private final List<ReservedPort> ports = new ArrayList<>();
@@ -60,7 +58,9 @@ final class TrainingRun {
     static int run(PrintStream out, PrintStream err) {
         try {
             Path directory = Files.createTempDirectory("metastore-train");
-            Process client = startClient(directory);
+            Process client = TrainingJvm.of(TrainingClient.class.getName(), directory.toString())
+                    .redirectError(ProcessBuilder.Redirect.INHERIT)
+                    .start();
             TrainingRun run = new TrainingRun(directory, client);
             try {
                 run.train();
@@ -159,33 +159,6 @@ final class TrainingRun {
         } finally {
             threads.shutdownNow();
         }
-    }
-
-    private static Process startClient(Path directory) throws IOException {
-        ProcessBuilder process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx64m",
-                        "-Djava.library.path=" + System.getProperty("java.library.path"),
-                        // JVM log lines would precede the result on standard output.
-                        "-Xlog:disable",
-                        "-Xlog:all=warning:stderr",
-                        "-Dcom.google.protobuf.use_unsafe_pre22_gencode=true",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        TrainingClient.class.getName(),
-                        directory.toString())
-                .redirectError(ProcessBuilder.Redirect.INHERIT);
-        // As in the launcher, a later JDK than the tested ones gets only supported options.
-        int jdk = Runtime.version().feature();
-        boolean isLater = jdk > LAST_TESTED_JDK;
-        if (!isLater) {
-            process.command().add(1, "-XX:TieredStopAtLevel=1");
-        }
-        if (jdk >= 24) { // suppresses warnings about libraries
-            String unsafe = "--sun-misc-unsafe-memory-access=" + (isLater ? "warn" : "allow");
-            process.command().addAll(1, List.of("--enable-native-access=ALL-UNNAMED", unsafe));
-        }
-        return process.start();
     }
 
     /** Uses a configuration file, auto TLS and the audit log, so that their classes are in the cache too. */

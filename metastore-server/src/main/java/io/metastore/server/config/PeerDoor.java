@@ -2,6 +2,7 @@ package io.metastore.server.config;
 
 import io.metastore.server.config.Listener.Traffic;
 import io.metastore.server.config.value.CipherSuites;
+import io.metastore.server.config.value.HostPort;
 import io.metastore.server.config.value.SelfSigned;
 import io.metastore.server.config.value.TlsConfig;
 import java.net.URI;
@@ -44,6 +45,25 @@ public record PeerDoor(
             typed.problems().add(SECRET_CONFLICT);
         }
         return door;
+    }
+
+    /** The servers that can call the peer port, and name any URL as their own. */
+    public enum Access {
+        /** Those with the peer secret or a trusted certificate. */
+        VERIFIED,
+        /** Processes of this machine, which could as well take a stopped member's port. */
+        LOCAL,
+        ANY
+    }
+
+    /** @param requiresSecret whether the member refuses callers without the peer secret now */
+    public Access access(boolean requiresSecret) {
+        if (requiresSecret || (tls.requiresClientCertificate() && urls.stream().allMatch(TlsOptions::isTls))) {
+            return Access.VERIFIED;
+        }
+        return urls.stream().flatMap(url -> HostPort.of(url).stream()).allMatch(HostPort::isLoopback)
+                ? Access.LOCAL
+                : Access.ANY;
     }
 
     /** Whether the settings leave TLS to a peer secret. */

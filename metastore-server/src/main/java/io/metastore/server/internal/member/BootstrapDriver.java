@@ -29,6 +29,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +53,9 @@ public final class BootstrapDriver implements AutoCloseable {
     private final boolean emptyInitialMember;
     private DataDirectory data;
 
+    /** Set before the peer port opens. */
+    private volatile BooleanSupplier requiresSecret = () -> false;
+
     private BootstrapDriver(ServerConfig config, DataDirectory data) throws StartException, IOException {
         this.config = config;
         this.data = data;
@@ -67,7 +71,8 @@ public final class BootstrapDriver implements AutoCloseable {
                         && !config.joinExisting()
                         && !config.peers().listeners().isEmpty(),
                 config.forceNewCluster(),
-                config.initialCluster().membershipChecks());
+                config.initialCluster().membershipChecks(),
+                () -> config.peers().access(requiresSecret.getAsBoolean()));
         this.knowsPeers = !disk.peers().isEmpty();
         this.machine = new BootstrapMachine(flags, disk);
         this.emptyInitialMember = flags.isInitialMember() && disk.identity() == null && !disk.used();
@@ -179,6 +184,7 @@ public final class BootstrapDriver implements AutoCloseable {
 
     private Decision decide(PollLoop loop, BootstrapStep from)
             throws StartException, IOException, InterruptedException {
+        requiresSecret = loop.dialer()::requiresSecret;
         if (from instanceof Poll) {
             requireUsableFlags();
         }
@@ -242,7 +248,7 @@ public final class BootstrapDriver implements AutoCloseable {
         data.close();
         restore.run();
         data = DataDirectory.open(config.dataDir());
-        data.marks().noteOnlyCopy(flags.initial().size() > 1);
+
         return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), false);
     }
 

@@ -3,6 +3,7 @@ package io.metastore.server.internal.member;
 import com.google.common.net.InetAddresses;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.InitialCluster;
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.config.value.HostPort;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.ClusterIds;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +27,7 @@ import java.util.stream.Stream;
  * @param mayFound whether that flag is {@code new}, and the server has a peer port
  * @param forces whether {@code --force-new-cluster} is set
  * @param checks {@code --membership-checks}
+ * @param access the servers that can call this one. It changes when a peer secret becomes required
  */
 record BootstrapFlags(
         Member self,
@@ -34,7 +37,8 @@ record BootstrapFlags(
         boolean automatic,
         boolean mayFound,
         boolean forces,
-        boolean checks) {
+        boolean checks,
+        Supplier<PeerDoor.Access> access) {
 
     static BootstrapFlags of(
             String name,
@@ -43,7 +47,8 @@ record BootstrapFlags(
             boolean automatic,
             boolean mayFound,
             boolean forces,
-            boolean checks) {
+            boolean checks,
+            Supplier<PeerDoor.Access> access) {
         List<Member> initial = Bootstrap.forNewCluster(cluster, urls).founders();
         long id = initial.stream()
                 .filter(member -> member.name().equals(name))
@@ -52,7 +57,7 @@ record BootstrapFlags(
                 .orElse(0);
         Member self = new Member(id, name, Bootstrap.texts(urls), List.of(), false);
         return new BootstrapFlags(
-                self, initial, clusterIdOf(initial), cluster.token(), automatic, mayFound, forces, checks);
+                self, initial, clusterIdOf(initial), cluster.token(), automatic, mayFound, forces, checks, access);
     }
 
     /** The end of a message about a check, which names the flag that turns it off. {@code auto} refuses that flag. */

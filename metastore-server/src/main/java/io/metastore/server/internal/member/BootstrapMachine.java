@@ -3,6 +3,7 @@ package io.metastore.server.internal.member;
 import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
 
 import io.metastore.api.peer.MembersRequest;
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
@@ -13,11 +14,9 @@ import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -97,6 +96,10 @@ class BootstrapMachine implements PollLoop.Rules {
 
     private long listeningSince;
     private boolean foundNoData;
+
+    /** Whether callers of its cluster have responded that this sole initial member could not trust. They may fall silent later. */
+    private boolean refusedCallers;
+
     private long joiningClusterId;
 
     BootstrapMachine(BootstrapFlags flags, Disk disk) {
@@ -310,11 +313,12 @@ class BootstrapMachine implements PollLoop.Rules {
     }
 
     /**
-     * Whether the directory shows that a cluster has existed: it is marked as lost, or has the ID of an added member,
+     * Whether a cluster has existed: its members have called, or the directory is marked as lost, or has the ID of an added member,
      * which does not derive from the token.
      */
     private boolean knowsOfCluster() {
-        return disk.mark == StopMark.LOST
+        return refusedCallers
+                || disk.mark == StopMark.LOST
                 || (disk.identity != null
                         && disk.identity.memberId() != flags.self().id());
     }
@@ -357,6 +361,7 @@ class BootstrapMachine implements PollLoop.Rules {
     private BootstrapStep approach(Map<URI, MemberReport> own, Set<URI> withData) {
         Map<URI, MemberReport> trusted = trusted(own);
         if (trusted.isEmpty() && !own.isEmpty()) {
+            refusedCallers |= flags.otherInitialMembers().isEmpty();
             return keepWaiting(
                     List.of(),
                     "only the callers " + own.keySet() + " respond, and any server can call. Start a member that"
@@ -406,22 +411,14 @@ class BootstrapMachine implements PollLoop.Rules {
 
     /**
      * The responses from the URLs in the flags and the stored peers, and from those that such a response lists. Only these
-     * may name this member's contacts, which receive the cluster key. A sole initial member has only its callers to go by.
+     * may name this member's contacts, which receive the cluster key. A sole initial member has only its callers to go by, so
+     * it needs a peer port that no stranger can call.
      */
     private Map<URI, MemberReport> trusted(Map<URI, MemberReport> own) {
-        if (flags.otherInitialMembers().isEmpty()) {
+        if (flags.otherInitialMembers().isEmpty() && flags.access().get() != PeerDoor.Access.ANY) {
             return own;
         }
-        Map<URI, MemberReport> trusted = new TreeMap<>();
-        Deque<URI> named = new ArrayDeque<>(urlsOf(ClusterPeers.union(flags.initial(), disk.peers)));
-        while (!named.isEmpty()) {
-            URI url = named.remove();
-            MemberReport response = own.get(url);
-            if (response != null && trusted.put(url, response) == null) {
-                named.addAll(urlsOf(response.members()));
-            }
-        }
-        return trusted;
+        return Callers.vouchedBy(ClusterPeers.union(flags.initial(), disk.peers), own);
     }
 
     /**

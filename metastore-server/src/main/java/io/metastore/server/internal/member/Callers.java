@@ -1,10 +1,14 @@
 package io.metastore.server.internal.member;
 
+import io.metastore.storage.cluster.Member;
 import java.net.URI;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The servers that have called recently without being admitted, and that a poll should therefore include. Thread-safe. */
@@ -22,6 +26,20 @@ final class Callers {
                 calledAt.put(url, now);
             }
         }
+    }
+
+    /** Returns the responses from the URLs of these members, and from those that such a response lists. No mere caller has chosen them. */
+    static Map<URI, MemberReport> vouchedBy(List<Member> known, Map<URI, MemberReport> responses) {
+        Map<URI, MemberReport> vouched = new TreeMap<>();
+        Deque<URI> named = new ArrayDeque<>(BootstrapFlags.urlsOf(known));
+        while (!named.isEmpty()) {
+            URI url = named.remove();
+            MemberReport response = responses.get(url);
+            if (response != null && vouched.put(url, response) == null) {
+                named.addAll(BootstrapFlags.urlsOf(response.members()));
+            }
+        }
+        return vouched;
     }
 
     /** Returns a sorted copy. */

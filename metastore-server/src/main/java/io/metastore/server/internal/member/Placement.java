@@ -2,6 +2,7 @@ package io.metastore.server.internal.member;
 
 import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
 
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
@@ -152,7 +153,12 @@ class Placement implements PollLoop.Rules {
     }
 
     @Override
-    public BootstrapStep polled(Map<URI, MemberReport> responses, long now) {
+    public BootstrapStep polled(Map<URI, MemberReport> all, long now) {
+        // This member announces the URLs of the newest list, and its peers dial them. So a stranger must not supply
+        // that list.
+        Map<URI, MemberReport> responses = flags.access().get() == PeerDoor.Access.VERIFIED
+                ? all
+                : Callers.vouchedBy(ClusterPeers.union(stored.members(), flags.initial()), all);
         MemberReport newest = responses.values().stream()
                 .filter(peer -> stored.hasHistoryOf(peer) && !peer.urlsOf(self).isEmpty())
                 .filter(peer -> !peer.isOlderThan(stored))
@@ -173,7 +179,7 @@ class Placement implements PollLoop.Rules {
             return poll(newest, "", now);
         }
         if (forces) {
-            return isCopy(run, responses) ? run.asCopy() : guardForce(run, responses.values());
+            return isCopy(run, responses) ? run.asCopy() : guardForce(run, all.values());
         }
         Optional<URI> original = originalAmong(responses);
         if (original.isPresent() && (!run.confirmed().isEmpty() || reached)) {

@@ -3,6 +3,7 @@ package io.metastore.server.internal.member;
 import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
 
 import io.metastore.api.peer.MembersRequest;
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * Finds a related cluster, and decides what this member does about it. The first matching rule applies, and all but the first
@@ -150,7 +152,7 @@ class RelatedClusters {
         if (!own.runsAtItsUrls() || (calling.isEmpty() && !introduces)) {
             return List.of();
         }
-        List<URI> contacts = new ArrayList<>(calling);
+        List<URI> contacts = new ArrayList<>(believed(own, calling));
         contacts.addAll(urlsOf(own.members()));
         if (!introduces) {
             return List.of(Poll.of(contacts, ""));
@@ -161,6 +163,23 @@ class RelatedClusters {
                 .addAllFromUrls(own.responder().peerUrls())
                 .build();
         return List.of(new Poll(new LinkedHashSet<>(unlisted), introduction, ""), Poll.of(contacts, ""));
+    }
+
+    /**
+     * A stranger must not stop a cluster by posing as a related one, so an unverified caller counts only at a known URL. A real
+     * rival at another URL has dialed this member, and so finds the conflict itself. A sole voter or a provisional cluster may be
+     * the one that has forgotten its members, so it believes every caller.
+     */
+    private List<URI> believed(MemberReport own, Set<URI> calling) {
+        boolean believesAll = flags.access().get() == PeerDoor.Access.VERIFIED
+                || own.provisional()
+                || own.members().stream().filter(member -> !member.learner()).count() <= 1;
+        List<URI> known = urlsOf(Stream.of(flags.initial(), former, founder)
+                .flatMap(List::stream)
+                .toList());
+        return calling.stream()
+                .filter(url -> believesAll || PeerUrls.overlap(List.of(url), known))
+                .toList();
     }
 
     /**
@@ -280,7 +299,7 @@ class RelatedClusters {
         return Optional.of(
                 serves
                         ? new RefuseWrites(
-                                "history mismatch: " + beside + ", so both refuse writes. Compare their keys,"
+                                "history mismatch: " + beside + ", so this one refuses writes. Compare their keys,"
                                         + " stop one cluster and move its data aside, and run etcdctl alarm disarm on the other")
                         : Exit.mismatch(StopMark.SUPERSEDED, "a cluster that does not serve, while " + beside));
     }

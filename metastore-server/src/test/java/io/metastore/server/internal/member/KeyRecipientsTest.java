@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
@@ -13,6 +14,8 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The contacts that a starting member takes, and so may send the cluster key to. The member is a. */
 class KeyRecipientsTest {
@@ -23,6 +26,7 @@ class KeyRecipientsTest {
 
     private static final Member UNLISTED = new Member(9, "x", List.of(CALLER.toString()), List.of(), false);
 
+    private PeerDoor.Access access = PeerDoor.Access.ANY;
     private BootstrapFlags flags;
     private BootstrapMachine machine;
 
@@ -56,11 +60,25 @@ class KeyRecipientsTest {
         assertJoins(B, poll(Map.of(B, leader, CALLER, leader)));
     }
 
-    @Test
-    void soleInitialMemberJoinsItsCaller() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"VERIFIED, true", "LOCAL, true", "ANY, false"})
+    void soleInitialMemberJoinsItsCallerOnlyIfNoOtherHostCanPoseAsOne(PeerDoor.Access callers, boolean joins)
+            throws Exception {
+        access = callers;
         startEmpty("a=http://10.0.0.1:1", null);
 
-        assertJoins(CALLER, poll(Map.of(CALLER, report(true, List.of(UNLISTED)))));
+        Poll next = poll(Map.of(CALLER, report(true, List.of(UNLISTED))));
+
+        assertThat(next.request().hasJoin()).isEqualTo(joins);
+        assertThat(machine.describe(0).noData()).isFalse();
+    }
+
+    @Test
+    void soleInitialMemberThatCannotTrustItsCallersFoundsNoClusterWhenTheyFallSilent() throws Exception {
+        startEmpty("a=http://10.0.0.1:1", null);
+        var unused = poll(Map.of(CALLER, report(true, List.of(UNLISTED))));
+
+        assertThat(machine.polled(Map.of(), 2 * BootstrapMachine.REDIAL)).isInstanceOf(Poll.class);
     }
 
     @Test
@@ -90,7 +108,7 @@ class KeyRecipientsTest {
 
     private void startEmpty(String list, Member storedAs) throws ConfigException {
         InitialCluster cluster = InitialCluster.of(list, "token");
-        flags = BootstrapFlags.of("a", cluster.requireMember("a"), cluster, true, false, false, true);
+        flags = BootstrapFlags.of("a", cluster.requireMember("a"), cluster, true, false, false, true, () -> access);
         Identity identity = storedAs == null ? null : new Identity(flags.clusterId(), storedAs.id());
         machine = new BootstrapMachine(
                 flags, new BootstrapMachine.Disk(identity, false, StopMark.NONE, false, List.of()));

@@ -2,6 +2,7 @@ package io.metastore.server.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
 import io.metastore.storage.cluster.Member;
@@ -23,7 +24,7 @@ class PlacementTest {
     private static final Run WITHHOLDS = CLAIMS.asCopy();
 
     private final Placement placement = new Placement(
-            new BootstrapFlags(C, List.of(A, B, C), 7, "token", false, true, false, true),
+            new BootstrapFlags(C, List.of(A, B, C), 7, "token", false, true, false, true, () -> PeerDoor.Access.ANY),
             new Placement.Flagged(BOTH, BOTH, BOTH, List.of()),
             running(C),
             0,
@@ -68,6 +69,19 @@ class PlacementTest {
         assertThat(after(Map.of(url(C), serving(C))))
                 .isInstanceOfSatisfying(Poll.class, poll -> assertThat(poll.reason())
                         .contains("this server is a copy", "--force-new-cluster"));
+    }
+
+    @Test
+    void takesNoMemberListFromAMereCaller() {
+        Member stranger = member(9);
+        Member elsewhere =
+                C.withPeerUrls(List.of(url(C).toString(), url(stranger).toString()));
+        MemberReport invented = running(stranger).toBuilder()
+                .appliedIndex(1000)
+                .members(List.of(A, B, elsewhere, stranger))
+                .build();
+
+        assertThat(after(Map.of(url(stranger), invented))).isEqualTo(CLAIMS);
     }
 
     @Test

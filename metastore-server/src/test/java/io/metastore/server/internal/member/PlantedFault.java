@@ -101,7 +101,8 @@ enum PlantedFault {
                 flags.automatic(),
                 flags.mayFound() && this != (alone ? SOLE_MEMBER_WITH_NEW_DOES_NOT_LISTEN : NEW_IGNORES_SILENT_PEERS),
                 flags.forces(),
-                flags.checks() || this == (flags.forces() ? UNCHECKED_FORCE_ACTS_ONCE : UNCHECKED_MEMBER_WAITS));
+                flags.checks() || this == (flags.forces() ? UNCHECKED_FORCE_ACTS_ONCE : UNCHECKED_MEMBER_WAITS),
+                flags.access());
     }
 
     VoterMarks voterMarks(SimulatedPod pod) {

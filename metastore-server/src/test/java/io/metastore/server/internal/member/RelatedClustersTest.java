@@ -3,6 +3,7 @@ package io.metastore.server.internal.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.peer.MembersResponse;
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
 import io.metastore.storage.cluster.Member;
@@ -24,7 +25,10 @@ class RelatedClustersTest {
             .build();
 
     private final RelatedClusters related = new RelatedClusters(
-            new BootstrapFlags(A, List.of(A), 7, "token", false, true, false, true), List.of(B, C), false, List.of());
+            new BootstrapFlags(A, List.of(A), 7, "token", false, true, false, true, () -> PeerDoor.Access.ANY),
+            List.of(B, C),
+            false,
+            List.of());
 
     @Test
     void forcedMemberGivesWayToADroppedMemberThatServes() {
@@ -46,6 +50,23 @@ class RelatedClustersTest {
     void anotherClusterAtTheirUrlsIsIgnored() {
         assertThat(compare(true, Map.of(url(B), serving(8, B, B, C), url(C), serving(8, C, B, C))))
                 .isEmpty();
+    }
+
+    @Test
+    void severalVotersDialNoUrlThatOnlyAnUnverifiedCallerNames() {
+        URI stranger = url(member(9));
+        related.met(List.of(stranger, url(C)), 0);
+        MembersResponse several = serving(7, A, A, B);
+
+        assertThat(polled(several)).contains(url(C)).doesNotContain(stranger);
+        assertThat(polled(several.toBuilder().setProvisional(true).build())).contains(stranger);
+        assertThat(polled(FORCED)).contains(stranger);
+    }
+
+    private List<URI> polled(MembersResponse own) {
+        return related.polls(PeerResponses.read(own), false, 0).stream()
+                .flatMap(poll -> poll.contacts().stream())
+                .toList();
     }
 
     @Test

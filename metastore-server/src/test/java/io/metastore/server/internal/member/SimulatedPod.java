@@ -2,6 +2,7 @@ package io.metastore.server.internal.member;
 
 import io.metastore.raft.internal.storage.VoterMarks;
 import io.metastore.server.config.InitialCluster;
+import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /** A pod or a machine in {@link SimulatedPods}: its arguments, its volume and its process. */
 final class SimulatedPod {
@@ -185,7 +187,7 @@ final class SimulatedPod {
         this.url = urlOf(ordinal);
     }
 
-    /** Every namespace uses the same names and the default token, as the chart does. */
+    /** Every namespace uses the same names and the default token, as the chart does.  */
     BootstrapFlags flags() {
         if (dropsInitialFlags) {
             return BootstrapFlags.of(
@@ -195,7 +197,8 @@ final class SimulatedPod {
                     false,
                     true,
                     forceFlag,
-                    checks);
+                    checks,
+                    () -> PeerDoor.Access.ANY);
         }
         if (initialMembers != null) {
             InitialCluster cluster = new InitialCluster(initialMembers, "etcd-cluster", false, true);
@@ -206,12 +209,25 @@ final class SimulatedPod {
                     state == InitialState.AUTO,
                     state == InitialState.NEW,
                     forceFlag,
-                    checks);
+                    checks,
+                    accessWith(initialMembers.size()));
         }
         return FLAGS.computeIfAbsent(
                 List.of(url, listedNamespace, replicas, forceFlag),
                 key -> BootstrapFlags.of(
-                        name(), List.of(url), initialCluster(replicas, "etcd-cluster"), true, false, forceFlag, true));
+                        name(),
+                        List.of(url),
+                        initialCluster(replicas, "etcd-cluster"),
+                        true,
+                        false,
+                        forceFlag,
+                        true,
+                        accessWith(replicas)));
+    }
+
+    /** Pods believe as few callers as they can. One that lists only itself has no other way to rejoin. */
+    private static Supplier<PeerDoor.Access> accessWith(int initialMembers) {
+        return () -> initialMembers == 1 ? PeerDoor.Access.VERIFIED : PeerDoor.Access.ANY;
     }
 
     Placement.Flagged flagged() {

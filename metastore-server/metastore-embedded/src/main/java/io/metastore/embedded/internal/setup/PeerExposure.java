@@ -1,6 +1,5 @@
 package io.metastore.embedded.internal.setup;
 
-import com.google.common.net.InetAddresses;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.value.HostPort;
 import java.net.URI;
@@ -22,7 +21,7 @@ public final class PeerExposure {
                 .map(entry -> URI.create(entry.substring(entry.indexOf('=') + 1).strip()))
                 .filter(url -> !(verifies && "https".equals(url.getScheme())))
                 .flatMap(url -> HostPort.of(url).stream())
-                .filter(address -> !isLoopback(address.host()))
+                .filter(address -> !address.isLoopback())
                 .findFirst()
                 .ifPresent(address -> {
                     throw new IllegalArgumentException(
@@ -31,12 +30,5 @@ public final class PeerExposure {
                                     + " output of openssl rand -hex 32 on every member. On a network that you trust, add .allowPlaintextPeers() or"
                                     + " metastore.allow-plaintext-peers=true instead");
                 });
-    }
-
-    /** Looks up no name, because its address can change. */
-    private static boolean isLoopback(String host) {
-        return host.equalsIgnoreCase("localhost")
-                || (InetAddresses.isUriInetAddress(host)
-                        && InetAddresses.forUriString(host).isLoopbackAddress());
     }
 }

@@ -240,10 +240,15 @@ final class PeerLink implements AutoCloseable {
         end(reason);
     }
 
-    /** Closes the connections, and opens none for some seconds or until {@link #resume}. */
-    synchronized void suspend(String reason) {
-        end(reason);
-        suspendedUntilNanos = System.nanoTime() + SUSPEND_NANOS;
+    /**
+     * Closes the connections, and opens none for some seconds or until {@link #resume}. Any caller can ask for this, so it acts
+     * only on a link whose server has shown no cluster key.
+     */
+    synchronized void suspendIfKeyless(String reason) {
+        if (keyless || suspendedUntilNanos - System.nanoTime() > 0) {
+            end(reason);
+            suspendedUntilNanos = System.nanoTime() + SUSPEND_NANOS;
+        }
     }
 
     synchronized void resume() {

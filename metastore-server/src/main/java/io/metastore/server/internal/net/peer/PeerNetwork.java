@@ -1,5 +1,6 @@
 package io.metastore.server.internal.net.peer;
 
+import io.etcd.jetcd.Client;
 import io.grpc.Status;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
@@ -492,7 +493,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         public void refusedAsOld(long member) {
             PeerLink link = links.get(member);
             if (link != null && !listener.hasStreamOf(member)) {
-                link.suspend("the peer runs " + Handshake.OLD_BUILD);
+                link.suspendIfKeyless("the peer runs " + Handshake.OLD_BUILD);
             }
         }
 

@@ -56,7 +56,7 @@ public record PeerDoor(
         ANY
     }
 
-    /** @param requiresSecret whether the member refuses callers without the peer secret now */
+    /** Returns who can call, given whether the member refuses callers without the peer secret now. */
     public Access access(boolean requiresSecret) {
         if (requiresSecret || (tls.requiresClientCertificate() && urls.stream().allMatch(TlsOptions::isTls))) {
             return Access.VERIFIED;

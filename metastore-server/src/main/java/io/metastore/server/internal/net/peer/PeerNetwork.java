@@ -1,6 +1,5 @@
 package io.metastore.server.internal.net.peer;
 
-import io.etcd.jetcd.Client;
 import io.grpc.Status;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;

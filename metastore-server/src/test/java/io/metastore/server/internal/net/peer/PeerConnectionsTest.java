@@ -26,6 +26,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -301,25 +302,42 @@ class PeerConnectionsTest {
     @Test
     void closesItsOwnLinkToAnOlderBuildUntilThatIsUpgraded() throws Exception {
         int port = FreePorts.next();
-        PeerNetwork peer = start(CALLER, port);
-        peer.block(Set.of(urlOf(calleePort)));
+        ServerSocket oldBuild = new ServerSocket(port, 0, InetAddress.getLoopbackAddress());
+        resources.add(oldBuild);
         callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
+        for (int connections = 0; connections < 2; connections++) {
+            resources.add(acceptWithoutKey(oldBuild));
+        }
         Eventually.await(TIMEOUT, () -> "a connection", () -> callee.connectedFor(CALLER) != null);
 
         var unused = greet("");
         assertThat(callee.traffic().get(CALLER).disconnects()).isEqualTo(1);
         callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
-        assertThat(Eventually.holds(Duration.ofMillis(300), () -> callee.connectedFor(CALLER) != null))
-                .as("a change of the member list reconnects")
-                .isFalse();
+        oldBuild.setSoTimeout(300);
+        assertThatThrownBy(oldBuild::accept, "a change of the member list reconnects")
+                .isInstanceOf(SocketTimeoutException.class);
 
-        peer.block(Set.of());
+        oldBuild.close();
+        PeerNetwork peer = start(CALLER, port);
+        peer.setMembers(Map.of(CALLEE, List.of(urlOf(calleePort))));
         Eventually.await(
                 TIMEOUT,
                 () -> "both connections",
                 () -> callee.connectedFor(CALLER) != null && peer.connectedFor(CALLEE) != null);
         unused = greet(""); // a copy that was not upgraded
         assertThat(callee.traffic().get(CALLER).disconnects()).isEqualTo(1);
+    }
+
+    @Test
+    void callerThatPosesAsAnOlderBuildClosesNoLinkToACurrentOne() throws Exception {
+        int port = FreePorts.next();
+        start(CALLER, port).block(Set.of(urlOf(calleePort)));
+        callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
+        Eventually.await(TIMEOUT, () -> "a connection", () -> callee.connectedFor(CALLER) != null);
+
+        var unused = greet("");
+
+        assertThat(callee.traffic().get(CALLER).disconnects()).isZero();
     }
 
     @Test

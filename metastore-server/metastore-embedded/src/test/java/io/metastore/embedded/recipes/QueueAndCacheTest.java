@@ -41,11 +41,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @Tag("long")
-@Execution(ExecutionMode.CONCURRENT)
+@Isolated("consumers repeat their claims while other tests delay their watches")
 class QueueAndCacheTest {
     private static final Duration LONG = Duration.ofHours(1);
 

@@ -221,6 +221,7 @@ class Placement implements PollLoop.Rules {
                         + ", but this server runs at " + flagged.urls
                         + ", so it may be a copy. If the member has moved, run etcdctl member update; if that needs this member's vote,"
                         + " first put both URLs in --initial-advertise-peer-urls. If it has not moved, set that flag to the listed URL."
+                        + " If its peers have moved or were replaced, name a running member in --initial-cluster."
                         + " To use a copy as a cluster of its own, add --force-new-cluster" + flags.checksHint(),
                 now);
     }

@@ -248,7 +248,6 @@ public final class BootstrapDriver implements AutoCloseable {
         data.close();
         restore.run();
         data = DataDirectory.open(config.dataDir());
-
         return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), false);
     }
 

@@ -18,13 +18,13 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The training run of the subcommands, which have a start-up cache of their own. JDK 25 loads every class of a cache before {@code
- * main}, and a member's cache has several times as many as a command needs.
+ * main}, and a command needs few of those in a member's cache.
  */
 final class CommandTraining {
     /** The argument after {@link TrainingRun#NAME}. */
     static final String NAME = "commands";
 
-    /** Enough keys for the loops of each command to reach the optimizing compiler. */
+    /** Enough keys for a snapshot of many chunks and a restore of many batches. */
     private static final int TRANSACTIONS = 300;
 
     private static final int PUTS_PER_TRANSACTION = 128;

@@ -16,6 +16,9 @@ import io.metastore.server.process.StateComparison;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.EventLog;
 import io.metastore.storage.cluster.FeatureLevel;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -172,7 +175,7 @@ class UpgradeIT {
             cluster.member(1).runBy(current);
             cluster.member(2).runBy(random.nextBoolean() ? earlier : current);
             handover.run(cluster);
-            cluster.start();
+            startEarlierReleaseFirst(cluster);
             load.reconnect();
             load.start();
 
@@ -183,6 +186,23 @@ class UpgradeIT {
 
             check(load, 3);
             assertOneIdentity(cluster);
+        }
+    }
+
+    /** The first members of a restored cluster wait only 5 s for the others to name their releases. */
+    private static void startEarlierReleaseFirst(ProcessCluster cluster) {
+        ProcessMember first = cluster.member(0);
+        first.launch();
+        Eventually.await(TIMEOUT, first::logTail, () -> isListening(first.peerPort()));
+        cluster.members().stream().skip(1).forEach(ProcessMember::launch);
+        cluster.members().forEach(ProcessMember::awaitReady);
+    }
+
+    private static boolean isListening(int port) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            return socket.isConnected();
+        } catch (IOException refused) {
+            return false;
         }
     }
 

@@ -78,12 +78,7 @@ public final class MemoryEngine implements KvEngine {
 
     @Override
     public void checkpoint(Path directory) {
-        checkpointOf(this, directory);
-    }
-
-    /** Writes any engine's content as a checkpoint that needs no RocksDB. */
-    public static void checkpointOf(KvEngine engine, Path directory) {
-        try (EngineSnapshot content = engine.snapshot()) {
+        try (EngineSnapshot content = snapshot()) {
             MemoryDump.write(content, directory);
         }
     }

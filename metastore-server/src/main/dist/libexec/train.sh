@@ -33,8 +33,11 @@ if [ "$major" = 25 ]; then
     "-XX:CompilerDirectivesFile=$home/libexec/blocking-c1.json" -XX:Tier0InvokeNotifyFreqLog=10 \
     -XX:Tier3InvocationThreshold=1000 -XX:Tier3CompileThreshold=20000 -XX:Tier4InvocationThreshold=2000 \
     -XX:Tier3DelayOn=1000000 "-XX:AOTCacheOutput=$partial" "$@" || exit
-  # Without linking, a command loads only the classes that it uses.
-  "$java" -XX:-AOTClassLinking "-XX:AOTCacheOutput=$partial.commands" "$@" commands || exit
+  # From a static CDS archive, a command loads only the classes that it uses, and generates no lambdas.
+  "$java" "-XX:DumpLoadedClassList=$partial.classes" "$@" commands || exit
+  # The JVM cannot archive picocli's old class files once it has linked them, as it does to resolve these lines.
+  grep -v '^@.*picocli' "$partial.classes" > "$partial.list" || exit
+  "$java" -Xshare:dump "-XX:SharedClassListFile=$partial.list" "-XX:SharedArchiveFile=$partial.commands" "$@" || exit
   require_cache=-XX:AOTMode=on
 else
   # A CDS archive holds only classes.

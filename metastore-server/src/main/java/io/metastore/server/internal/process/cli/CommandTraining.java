@@ -28,7 +28,6 @@ final class CommandTraining {
     private static final int TRANSACTIONS = 300;
 
     private static final int PUTS_PER_TRANSACTION = 128;
-    private static final int PASSES = 3;
 
     private final Path directory;
     private final URI clientUrl;
@@ -74,11 +73,9 @@ final class CommandTraining {
         try {
             fill();
             String snapshot = directory.resolve("snapshot.db").toString();
-            for (int pass = 0; pass < PASSES; pass++) {
-                run("snapshot", "save", snapshot, "--endpoints=" + clientUrl);
-                run("snapshot", "status", snapshot);
-                run("snapshot", "restore", snapshot, "--data-dir=" + directory.resolve("restored-" + pass));
-            }
+            run("snapshot", "save", snapshot, "--endpoints=" + clientUrl);
+            run("snapshot", "status", snapshot);
+            run("snapshot", "restore", snapshot, "--data-dir=" + directory.resolve("restored"));
         } finally {
             member.destroyForcibly().onExit().join();
         }

@@ -2,7 +2,6 @@ package io.metastore.server.internal.process.cli;
 
 import io.metastore.internal.tls.DefaultCas;
 import io.metastore.server.config.Arguments;
-import io.metastore.server.config.BackupConfig;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.HelpText;
 import io.metastore.server.config.Options;
@@ -15,6 +14,7 @@ import io.metastore.server.internal.features.backup.SnapshotCommand;
 import io.metastore.server.internal.features.backup.continuous.BackupCommand;
 import io.metastore.server.internal.features.diagnostics.stats.StatsCommand;
 import io.metastore.server.internal.features.standby.command.StandbyCommand;
+import io.metastore.server.internal.process.logging.CommandLog;
 import io.metastore.server.internal.process.logging.Fatal;
 import io.metastore.server.internal.process.logging.LogSetup;
 import java.io.IOException;
@@ -42,7 +42,7 @@ public final class Commands {
         DefaultCas.useHost();
         Subcommand subcommand = line.isEmpty() ? null : subcommandOf(line);
         if (subcommand != null) {
-            LogSetup.forSubcommand(); // by default Logback would write every level into the command's output
+            CommandLog.select();
             return subcommand.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (line.equals(List.of(TrainingRun.NAME))) {
@@ -50,7 +50,7 @@ public final class Commands {
             return runConfigured(List.of(), Map.of(), (config, log) -> TrainingRun.run(System.out, System.err));
         }
         if (line.equals(List.of(TrainingRun.NAME, CommandTraining.NAME))) {
-            LogSetup.forSubcommand();
+            CommandLog.select();
             return CommandTraining.run(System.err);
         }
         CompilerPriority.start();
@@ -58,9 +58,6 @@ public final class Commands {
         // The server does not use SNI, and the JDK fails the handshake for names that Go clients send, such as etcd_1.
         System.getProperties().putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
         return runConfigured(line, environment, (config, log) -> {
-            if (config.backup().flatMap(BackupConfig::s3).isPresent()) {
-                DefaultCas.shareWithLibraries();
-            }
             CompilerPriority.logFailure();
             BackgroundTraining.schedule();
             return serve.run(config, log);
@@ -74,8 +71,8 @@ public final class Commands {
     /** A switch, unlike a map, does not load every command when the server starts. */
     private static @Nullable Subcommand subcommandOf(List<String> line) {
         return switch (line.get(0)) {
-            case SnapshotCommand.NAME -> usingS3(SnapshotCommand::run);
-            case BackupCommand.NAME -> usingS3(BackupCommand::run);
+            case SnapshotCommand.NAME -> SnapshotCommand::run;
+            case BackupCommand.NAME -> BackupCommand::run;
             case StatsCommand.NAME -> StatsCommand::run;
             case StandbyCommand.NAME -> StandbyCommand::run;
             case TrainingClient.NAME -> line.size() == 3 ? TrainingClient::run : null;
@@ -83,13 +80,6 @@ public final class Commands {
                 OfflineCommand.NAMES.contains(line.get(0))
                         ? (rest, out, err) -> OfflineCommand.run(line, out, err)
                         : null;
-        };
-    }
-
-    private static Subcommand usingS3(Subcommand command) {
-        return (arguments, out, err) -> {
-            DefaultCas.shareWithLibraries();
-            return command.run(arguments, out, err);
         };
     }
 

@@ -50,17 +50,15 @@ public final class LogSetup {
      * Logs JSON to standard error until the configuration is parsed.
      */
     public static void untilConfigured() {
+        untilConfigured((LoggerContext) LoggerFactory.getILoggerFactory());
+    }
+
+    static void untilConfigured(LoggerContext context) {
         try {
-            apply(new LogConfig("info", LogConfig.Format.JSON, List.of("stderr"), Optional.empty()));
+            apply(context, new LogConfig("info", LogConfig.Format.JSON, List.of("stderr"), Optional.empty()));
         } catch (IOException impossible) {
             throw new IllegalStateException(impossible);
         }
-    }
-
-    /** Omits the log of connection attempts, because a subcommand prints its own error. */
-    public static void forSubcommand() {
-        untilConfigured();
-        ((Logger) LoggerFactory.getLogger("io.metastore.internal.remote")).setLevel(Level.ERROR);
     }
 
     /**
@@ -68,8 +66,13 @@ public final class LogSetup {
      * @throws IOException if a file is not writable; logging is then unchanged
      */
     public static void apply(LogConfig config) throws IOException {
+        apply((LoggerContext) LoggerFactory.getILoggerFactory(), config);
+        RateLimiter oncePerMinute = RateLimiter.create(1.0 / 60);
+        SPAN_QUEUE.setFilter(line -> oncePerMinute.tryAcquire());
+    }
+
+    private static void apply(LoggerContext context, LogConfig config) throws IOException {
         List<OutputStreamAppender<ILoggingEvent>> appenders = new ArrayList<>();
-        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         for (String output : config.outputs()) {
             appenders.add(appender(context, config, output));
         }
@@ -82,8 +85,6 @@ public final class LogSetup {
             context.addTurboFilter(new RaftRetryFilter());
             context.addTurboFilter(new RepeatFilter(new RepeatLimiter(System::nanoTime)));
         }
-        RateLimiter oncePerMinute = RateLimiter.create(1.0 / 60);
-        SPAN_QUEUE.setFilter(line -> oncePerMinute.tryAcquire());
         NOISY.forEach(name -> context.getLogger(name).setLevel(Level.ERROR));
         for (OutputStreamAppender<ILoggingEvent> appender : appenders) {
             appender.start();

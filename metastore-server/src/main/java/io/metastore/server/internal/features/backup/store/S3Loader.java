@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.backup.store;
 
+import io.metastore.internal.tls.DefaultCas;
 import io.metastore.server.config.S3Config;
 import io.metastore.server.internal.features.library.LibraryLoader;
 import java.io.IOException;
@@ -21,6 +22,7 @@ final class S3Loader {
             throw new IOException(
                     "s3:// needs software.amazon.awssdk:s3 and apache5-client on the class path or in lib/s3");
         }
+        DefaultCas.shareWithLibraries();
         try {
             return Class.forName(PACKAGE + "S3Storage", true, loader)
                     .asSubclass(BackupStorage.class)

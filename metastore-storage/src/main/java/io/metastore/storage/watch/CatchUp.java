@@ -48,7 +48,7 @@ final class CatchUp {
     private final Stepper stepper;
 
     // any thread
-    private final Queue<Request> incoming = new ConcurrentLinkedQueue<>();
+    private final Queue<List<Request>> incoming = new ConcurrentLinkedQueue<>();
 
     private final AtomicLong inFlightBytes = new AtomicLong();
 
@@ -70,10 +70,13 @@ final class CatchUp {
     }
 
     /**
-     * Called on the watcher's event loop. Each watcher has at most one pending request.
+     * Called on the watchers' event loop. Each watcher has at most one pending request. Those of one call begin the same
+     * round, so that they can share its scans.
      */
-    void request(Watcher watcher, EventLoopWatches loop) {
-        incoming.add(new Request(watcher, loop, watcher.filter(), watcher.next()));
+    void request(List<Watcher> watchers, EventLoopWatches loop) {
+        incoming.add(watchers.stream()
+                .map(watcher -> new Request(watcher, loop, watcher.filter(), watcher.next()))
+                .toList());
         stepper.schedule();
     }
 
@@ -139,12 +142,14 @@ final class CatchUp {
 
     private void beginRound() {
         Map<KeyRange, List<Request>> byRange = new LinkedHashMap<>();
-        for (Request request = incoming.poll(); request != null; request = incoming.poll()) {
-            if (request.watcher().shouldSearchByKey()) {
-                byRange.computeIfAbsent(request.filter().range(), range -> new ArrayList<>())
-                        .add(request);
-            } else {
-                toScan.add(request);
+        for (List<Request> requests = incoming.poll(); requests != null; requests = incoming.poll()) {
+            for (Request request : requests) {
+                if (request.watcher().shouldSearchByKey()) {
+                    byRange.computeIfAbsent(request.filter().range(), range -> new ArrayList<>(1))
+                            .add(request);
+                } else {
+                    toScan.add(request);
+                }
             }
         }
         byRange.values().forEach(requests -> requests.sort(Comparator.comparingLong(Request::from)));

@@ -37,6 +37,7 @@ final class EventLoopWatches implements Runnable {
     private final WatchConfig config;
     private final WatchCounters counters;
     private final Consumer<Runnable> guard;
+    private final BiConsumer<List<Watcher>, EventLoopWatches> catchUp;
     private final LongConsumer onDelivered;
 
     // any thread
@@ -51,11 +52,12 @@ final class EventLoopWatches implements Runnable {
     private long matches;
     private long oldestWritten = Long.MAX_VALUE;
     private final List<Watcher.Stream> touched = new ArrayList<>();
+    private List<Watcher> lagging = new ArrayList<>();
     private final List<BooleanSupplier> awaitingProgress = new ArrayList<>();
 
     /**
      * @param guard runs each task and handles its failure
-     * @param catchUp requests history for a watcher
+     * @param catchUp requests history for watchers
      * @param onDelivered receives the oldest revision of each flush
      */
     EventLoopWatches(
@@ -64,15 +66,16 @@ final class EventLoopWatches implements Runnable {
             WatchConfig config,
             WatchCounters counters,
             Consumer<Runnable> guard,
-            BiConsumer<Watcher, EventLoopWatches> catchUp,
+            BiConsumer<List<Watcher>, EventLoopWatches> catchUp,
             LongConsumer onDelivered) {
         this.executor = executor;
         this.history = history;
         this.config = config;
         this.counters = counters;
         this.guard = guard;
+        this.catchUp = catchUp;
         this.onDelivered = onDelivered;
-        this.states = new WatcherStates(history, config, counters, watcher -> catchUp.accept(watcher, this));
+        this.states = new WatcherStates(history, config, counters, watcher -> lagging.add(watcher));
     }
 
     WatcherStates states() {
@@ -258,13 +261,17 @@ final class EventLoopWatches implements Runnable {
     }
 
     /**
-     * Sends the responses that this task added to outboxes.
+     * Sends the responses that this task added to outboxes, and requests history for the watchers that it left behind.
      */
     void flush() {
         for (int i = 0; i < touched.size(); i++) { // draining may add to the list
             touched.get(i).drainTouched();
         }
         touched.clear();
+        if (!lagging.isEmpty()) {
+            catchUp.accept(lagging, this);
+            lagging = new ArrayList<>();
+        }
         if (oldestWritten != Long.MAX_VALUE) {
             onDelivered.accept(oldestWritten);
             oldestWritten = Long.MAX_VALUE;

@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 
 /**
@@ -41,8 +40,10 @@ final class LargeRevisionScan {
         }
     }
 
+    private record Reader(Watcher watcher, Extent extent) {}
+
     private final long revision;
-    private final Map<EventLoopWatches, List<Watcher>> watchers = new LinkedHashMap<>();
+    private final Map<EventLoopWatches, List<Reader>> readers = new LinkedHashMap<>();
     private final Map<WatchFilter, Extent> extents = new HashMap<>();
     private final WatcherIndex<Extent> index = new WatcherIndex<>();
     private Revision position;
@@ -58,12 +59,12 @@ final class LargeRevisionScan {
     }
 
     void add(Watcher watcher, EventLoopWatches loop) {
-        watchers.computeIfAbsent(loop, first -> new ArrayList<>()).add(watcher);
-        extents.computeIfAbsent(watcher.filter(), filter -> {
-            Extent extent = new Extent(filter);
-            index.add(filter.range(), extent);
-            return extent;
+        Extent extent = extents.computeIfAbsent(watcher.filter(), filter -> {
+            Extent first = new Extent(filter);
+            index.add(filter.range(), first);
+            return first;
         });
+        readers.computeIfAbsent(loop, first -> new ArrayList<>()).add(new Reader(watcher, extent));
     }
 
     /** Reads one page. Returns true once the results have been submitted to the watchers' event loops. */
@@ -77,16 +78,17 @@ final class LargeRevisionScan {
                     (change, previousBytes) ->
                             index.forEachWatching(change.key(), extent -> extent.add(change, previousBytes)));
         } catch (CompactedException compacted) {
-            onLoops((watcher, states) -> states.compacted(watcher, compacted.compactRevision()));
+            onLoops((reader, states) -> states.compacted(reader.watcher(), compacted.compactRevision()));
             return true;
         }
         if (position.main() == revision) {
             return false;
         }
         // In this order, a stream can read the events of neighbouring watchers together.
-        watchers.values().forEach(all -> all.sort(Comparator.comparingLong(watcher -> extentOf(watcher).firstSub)));
-        onLoops((watcher, states) -> {
-            Extent extent = extentOf(watcher);
+        readers.values().forEach(all -> all.sort(Comparator.comparingLong(reader -> reader.extent().firstSub)));
+        onLoops((reader, states) -> {
+            Watcher watcher = reader.watcher();
+            Extent extent = reader.extent();
             if (extent.bytes == 0) {
                 states.resumeAt(watcher, revision + 1);
             } else {
@@ -101,16 +103,12 @@ final class LargeRevisionScan {
         return true;
     }
 
-    private Extent extentOf(Watcher watcher) {
-        return Objects.requireNonNull(extents.get(watcher.filter()));
-    }
-
-    private void onLoops(BiConsumer<Watcher, WatcherStates> action) {
-        watchers.forEach((loop, all) -> loop.submit(
+    private void onLoops(BiConsumer<Reader, WatcherStates> action) {
+        readers.forEach((loop, all) -> loop.submit(
                 () -> {
-                    for (Watcher watcher : all) {
-                        if (watcher.state() == Watcher.State.READING) {
-                            action.accept(watcher, loop.states());
+                    for (Reader reader : all) {
+                        if (reader.watcher().state() == Watcher.State.READING) {
+                            action.accept(reader, loop.states());
                         }
                     }
                 },

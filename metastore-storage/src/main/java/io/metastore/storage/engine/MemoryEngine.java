@@ -78,7 +78,12 @@ public final class MemoryEngine implements KvEngine {
 
     @Override
     public void checkpoint(Path directory) {
-        try (EngineSnapshot content = snapshot()) {
+        checkpointOf(this, directory);
+    }
+
+    /** Writes any engine's content as a checkpoint that needs no RocksDB. */
+    public static void checkpointOf(KvEngine engine, Path directory) {
+        try (EngineSnapshot content = engine.snapshot()) {
             MemoryDump.write(content, directory);
         }
     }

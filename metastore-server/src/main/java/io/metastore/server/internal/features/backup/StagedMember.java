@@ -28,6 +28,12 @@ public final class StagedMember {
     /** The initial Raft term. etcdutl's restore writes one log entry per member with this term. */
     private static final long TERM = 1;
 
+    /**
+     * The Raft snapshot of a file up to this size is in the memory engine's format, which a member can load without RocksDB.
+     * That takes a copy instead of hard links, so it is limited to twice what such a member holds by default.
+     */
+    private static final long PORTABLE_BYTES = 128L << 20;
+
     private final Path staging;
     private final Path dataDir;
     private final Optional<Path> walDir;
@@ -70,8 +76,13 @@ public final class StagedMember {
                     heapBytes.ifPresent(share -> HeapSpaceGuard.requireFit(engine, share, "the backup"));
                     progress.at(bytes);
                 });
-                RaftSeed.write(
-                        data.raft(), voters, index, TERM, directory -> engine.checkpoint(Applier.stateIn(directory)));
+                RaftSeed.write(data.raft(), voters, index, TERM, directory -> {
+                    if (file.totalBytes() <= PORTABLE_BYTES) {
+                        MemoryEngine.checkpointOf(engine, Applier.stateIn(directory));
+                    } else {
+                        engine.checkpoint(Applier.stateIn(directory));
+                    }
+                });
             }
             origin.toMarker(bumpRevision).write(Origin.fileIn(staging.resolve("member")));
             identity.write(data, Identity.NEVER_STARTED);

@@ -37,7 +37,11 @@ if [ "$major" = 25 ]; then
   "$java" "-XX:DumpLoadedClassList=$partial.classes" "$@" commands || exit
   # The JVM cannot archive picocli's old class files once it has linked them, as it does to resolve these lines.
   grep -v '^@.*picocli' "$partial.classes" > "$partial.list" || exit
-  "$java" -Xshare:dump "-XX:SharedClassListFile=$partial.list" "-XX:SharedArchiveFile=$partial.commands" "$@" || exit
+  # The dump refuses to run with an agent.
+  if ! "$java" -Xshare:dump "-XX:SharedClassListFile=$partial.list" "-XX:SharedArchiveFile=$partial.commands" "$@"; then
+    echo "metastore: cannot write a start-up cache for the subcommands, so they will use the member's" >&2
+    rm -f "$partial.commands"
+  fi
   require_cache=-XX:AOTMode=on
 else
   # A CDS archive holds only classes.
@@ -58,7 +62,7 @@ require_usable() {
 
 # Concurrent starts see complete caches or none, also after a power failure. They look for the member's cache, so it comes last.
 require_usable "$partial" "$@"
-if [ "$major" = 25 ]; then
+if [ -e "$partial.commands" ]; then
   require_usable "$partial.commands" "$@"
   sync "$partial.commands" && mv -f "$partial.commands" "$cache-commands" || exit
 fi

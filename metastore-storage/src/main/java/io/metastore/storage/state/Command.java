@@ -390,9 +390,7 @@ public sealed interface Command {
     record MergeLevels(LevelRecord levels) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
-            Outcome outcome = txn.members().mergeLevels(levels);
-            txn.compactGapsIfHeld();
-            return outcome;
+            return txn.mergeLevels(levels);
         }
     }
 

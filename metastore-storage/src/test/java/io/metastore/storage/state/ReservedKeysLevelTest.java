@@ -7,6 +7,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.Reserved;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
+import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
@@ -14,11 +15,14 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.MvccConfig;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The rules that level 6 adds to applying a command. At level 5, a member must apply it as the previous release does. */
 class ReservedKeysLevelTest {
@@ -71,9 +75,57 @@ class ReservedKeysLevelTest {
         assertThat(state.store().currentRevision()).isEqualTo(901);
     }
 
+    @Test
+    void checkpointFromBeforeARecoveryStaysStaleAcrossARestartAndARaftSnapshot(@TempDir Path directory) {
+        checkpointAtLevel5();
+        apply(new Command.SkipRevisions(0, 900));
+
+        try (StateMachine restarted = StateMachine.open(engine, MvccConfig.DEFAULT)) {
+            assertThat(restarted.leases().withStaleCheckpoints()).containsExactly(LEASE);
+        }
+        state.saveTo(directory.resolve("snapshot"));
+        state.loadFrom(directory.resolve("snapshot"));
+        assertThat(state.leases().withStaleCheckpoints()).containsExactly(LEASE);
+    }
+
+    @Test
+    void riseToLevel6ClearsACheckpointFromBeforeARecovery() {
+        checkpointAtLevel5();
+        apply(new Command.SkipRevisions(0, 900));
+        assertThat(state.leases().find(LEASE)).contains(new Lease(LEASE, 60, 20));
+
+        holdAt(0);
+
+        assertThat(state.leases().find(LEASE)).contains(new Lease(LEASE, 60, 0));
+    }
+
+    @Test
+    void upgradeWithoutARecoveryKeepsCheckpoints() {
+        checkpointAtLevel5();
+        try (StateMachine restarted = StateMachine.open(engine, MvccConfig.DEFAULT)) {
+            assertThat(restarted.leases().withStaleCheckpoints()).isEmpty();
+        }
+
+        holdAt(0);
+
+        assertThat(state.leases().find(LEASE)).contains(new Lease(LEASE, 60, 20));
+    }
+
+    private void checkpointAtLevel5() {
+        apply(GRANT);
+        holdAtLevel5();
+        LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
+        request.addCheckpointsBuilder().setID(LEASE).setRemainingTTL(20);
+        apply(new Command.LeaseCheckpoint(request.build()));
+    }
+
     private void holdAtLevel5() {
+        holdAt(FeatureLevel.REVISION_GAPS);
+    }
+
+    private void holdAt(int level) {
         apply(new Command.MergeLevels(
-                state.members().levels().withHold(FeatureLevel.REVISION_GAPS, 0).toRecord()));
+                state.members().levels().withHold(level, 0).toRecord()));
     }
 
     private static RequestOp put(String key, int valueBytes, long lease) {

@@ -26,26 +26,23 @@
   </modules>
 
   <properties>
-    <archunit.version>1.4.1</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <!-- False builds benchmarks.jar. -->
     <benchmarks.skip>true</benchmarks.skip>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bolt.version>1.6.12</bolt.version>
-    <byte-buddy.version>1.18.3</byte-buddy.version>
-    <commonmark.version>0.32.0</commonmark.version>
+    <byte-buddy.version>1.18.18</byte-buddy.version>
+    <commonmark.version>0.33.0</commonmark.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <commons-lang3.version>3.20.0</commons-lang3.version>
+    <commons-lang3.version>3.22.0</commons-lang3.version>
     <disruptor.version>4.0.0</disruptor.version>
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <!-- True for a search, see docs/testing.md. -->
     <fuzz.hooks>false</fuzz.hooks>
-    <!-- Behind grpc.version: of 1.84 and 1.85, Central has no linux-x86_64 executable of protoc-gen-grpc-java. Stubs of
-         an older generator run on a newer library. -->
-    <grpc-codegen.version>1.83.1</grpc-codegen.version>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -53,25 +50,26 @@
     <jctools.version>4.0.7</jctools.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jmh.version>1.37</jmh.version>
+    <!-- From 1.10 on, jqwik restricts who may use it, and prints a notice about that in every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <junit.version>5.13.4</junit.version>
+    <junit.version>5.14.5</junit.version>
     <lincheck.version>3.7</lincheck.version>
-    <logback.version>1.5.38</logback.version>
-    <maven.compiler.release>17</maven.compiler.release>
+    <logback.version>1.6.10</logback.version>
+    <maven.compiler.release>25</maven.compiler.release>
     <maven.test.skip>false</maven.test.skip>
-    <micrometer.version>1.17.3</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nullaway.version>0.13.1</nullaway.version>
-    <opentelemetry.version>1.65.0</opentelemetry.version>
-    <palantir-format.version>2.80.0</palantir-format.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
+    <palantir-format.version>2.103.0</palantir-format.version>
     <picocli.version>4.7.7</picocli.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <proto-google-common.version>2.81.0</proto-google-common.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <proto-google-common.version>2.85.0</proto-google-common.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <!-- The seed of the randomized unit tests, fixed so that a build is repeatable. -->
     <seed>7</seed>
     <slf4j.version>2.0.20</slf4j.version>
@@ -105,7 +103,7 @@
     <test.itHeap>1g</test.itHeap>
     <!-- False adds the training run, which writes the distribution's start-up cache. -->
     <training.skip>true</training.skip>
-    <xchart.version>4.0.3</xchart.version>
+    <xchart.version>4.0.4</xchart.version>
   </properties>
 
   <dependencyManagement>
@@ -223,12 +221,12 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>2.52.0</version>
+        <version>2.54.0</version>
       </dependency>
       <dependency>
         <groupId>io.prometheus</groupId>
         <artifactId>prometheus-metrics-model</artifactId>
-        <version>1.7.0</version>
+        <version>1.10.0</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>
@@ -350,7 +348,7 @@
       <dependency>
         <groupId>org.tukaani</groupId>
         <artifactId>xz</artifactId>
-        <version>1.9</version>
+        <version>1.13</version>
       </dependency>
       <dependency>
         <groupId>net.jqwik</groupId>
@@ -423,17 +421,17 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifestEntries>
@@ -445,27 +443,27 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-assembly-plugin</artifactId>
-          <version>3.7.1</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-shade-plugin</artifactId>
-          <version>3.6.0</version>
+          <version>3.6.2</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.0</version>
+          <version>3.16.0</version>
           <executions>
             <execution>
               <id>default-testCompile</id>
@@ -478,7 +476,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <groups>${test.tags}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
@@ -501,7 +499,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <argLine>@{argLine} -Xmx${test.itHeap} ${test.jvm} -Dmetastore.java.opts=${test.compiler}</argLine>
@@ -538,7 +536,7 @@
         <plugin>
           <groupId>org.jacoco</groupId>
           <artifactId>jacoco-maven-plugin</artifactId>
-          <version>0.8.13</version>
+          <version>0.8.16</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -546,7 +544,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <goals>
@@ -555,8 +553,11 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                </requireMavenVersion>
                 <requireUpperBoundDeps/>
                 <bannedDependencies>
                   <message>Java object deserialization has no place on the class path; jraft below 1.4.1 can elect two leaders.</message>
@@ -576,7 +577,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.0.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>
@@ -898,7 +899,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>

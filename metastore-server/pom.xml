@@ -17,7 +17,7 @@
     <test.forks>4</test.forks>
     <module.name>metastore.server</module.name>
     <dist.directory>${project.build.directory}/metastore</dist.directory>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
   </properties>
 
   <dependencies>
@@ -446,7 +446,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
+        <version>3.2.0</version>
         <executions>
           <!-- Records the commit of a checkout. In a source archive, git archive has done that. -->
           <execution>

@@ -12,7 +12,7 @@
   <version>1</version>
   <description>A service that connects to a cluster, and its tests with a shared test cluster</description>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <metastore.version>0.1.0-SNAPSHOT</metastore.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>

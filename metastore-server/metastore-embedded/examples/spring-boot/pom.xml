@@ -12,7 +12,7 @@
   <version>1</version>
   <description>A settings service on the starter, with an embedded member beside the Netty 4.1 of WebFlux</description>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <metastore.version>0.1.0-SNAPSHOT</metastore.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>

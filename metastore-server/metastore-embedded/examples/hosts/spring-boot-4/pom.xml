@@ -12,7 +12,7 @@
   <version>1</version>
   <description>The example spring-boot and the starter's own tests, on Spring Boot 4</description>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <metastore.version>0.1.0-SNAPSHOT</metastore.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -38,7 +38,7 @@
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-context</artifactId>
-      <version>5.1.0</version>
+      <version>5.1.1</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -45,7 +45,6 @@ if [ "$major" = 25 ]; then
   require_cache=-XX:AOTMode=on
 else
   # A CDS archive holds only classes.
-  if [ "$tested" = yes ]; then set -- -XX:TieredStopAtLevel=1 "$@"; fi
   "$java" -Dmetastore.training.rounds=100 "-XX:ArchiveClassesAtExit=$partial" "$@" || exit
   require_cache=-Xshare:on
 fi

@@ -100,10 +100,10 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"25, 256MiB, 28m", "25, 2GiB, 84m", "17.0.15, 256MiB, 42m"})
-    void compiledCodeIsBoundedByTheBudget(String version, String budget, String size) throws Exception {
+    @CsvSource({"256MiB, 28m", "2GiB, 84m"})
+    void compiledCodeIsBoundedByTheBudget(String budget, String size) throws Exception {
         write("proc/meminfo", "MemTotal: 16777216 kB\n");
-        Map<String, String> java = Map.of("METASTORE_JAVA", jdk("jdk", version).toString());
+        Map<String, String> java = Map.of("METASTORE_JAVA", jdk("jdk", "25").toString());
         assertThat(launch(java, "--memory-budget=" + budget)).contains(" -XX:ReservedCodeCacheSize=" + size + " ");
         assertThat(launch(java)).doesNotContain("ReservedCodeCacheSize");
     }
@@ -197,8 +197,8 @@ class LauncherTest {
     }
 
     @Test
-    void bundledJdk24GetsNoExperimentalOptionAndNeedsNoProc() throws Exception {
-        jdk("runtime", "24.0.2");
+    void bundledLaterJdkGetsNoExperimentalOptionAndNeedsNoProc() throws Exception {
+        jdk("runtime", "26.0.2");
         String other = jdk("other", "25").getParent().getParent().toString();
         assertThat(launch(Map.of("METASTORE_JAVA", "", "JAVA_HOME", other)))
                 .startsWith("-XX:")
@@ -269,7 +269,7 @@ class LauncherTest {
     @Test
     void choosesTheNewestJavaAndRejectsOldVersions() throws Exception {
         Path launcher = launcherOfAnotherMachine();
-        Path old = jdk("usr/lib/jvm/jdk-11", "11.0.2");
+        Path old = jdk("usr/lib/jvm/jdk-21", "21.0.2");
         Path onPath = Files.createDirectories(directory.resolve("path")).resolve("java");
         ProcessBuilder command = new ProcessBuilder("sh", launcher.toString());
         command.environment().remove("METASTORE_JAVA");
@@ -277,7 +277,7 @@ class LauncherTest {
         command.environment().put("PATH", onPath.getParent() + ":" + System.getenv("PATH"));
 
         Files.createSymbolicLink(onPath, old);
-        assertThat(outputOf(command)).startsWith("metastore: no Java 17 or later found, only 11.0.2 at " + onPath);
+        assertThat(outputOf(command)).startsWith("metastore: no Java 25 or later found, only 21.0.2 at " + onPath);
 
         Files.delete(onPath);
         Files.createSymbolicLink(onPath, jdk("jdk-25", "25.0.1"));

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Trains and starts a member on a JDK after the tested ones: the test's own, with another version number and fewer options. */
+/** Trains and starts a member on a JDK after the tested one: the test's own, with another version number and fewer options. */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class UntestedJdkIT {
@@ -45,15 +45,12 @@ class UntestedJdkIT {
     /** The launcher's case patterns begin with an asterisk. */
     private static final Pattern OPTION = Pattern.compile("(?<!\\*)-XX:[+-]?(\\w+)");
 
-    /** Drops the options that are newer than the JDK behind it. */
     private static final String JAVA = """
             #!/bin/sh
             for option; do
-              shift
               for name in $REJECTED; do
                 case $option in -XX:[+-]$name|-XX:$name=*) echo "Unrecognized VM option '$name'" >&2; exit 1 ;; esac
               done
-              case $option in --sun-misc-unsafe-memory-access=*|-XX:TrimNativeHeapInterval=*) ;; *) set -- "$@" "$option" ;; esac
             done
             exec '%s/bin/java' "$@"
             """;

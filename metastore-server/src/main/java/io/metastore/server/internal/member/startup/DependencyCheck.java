@@ -13,11 +13,11 @@ import org.slf4j.LoggerFactory;
 final class DependencyCheck {
     private static final Logger LOG = LoggerFactory.getLogger(DependencyCheck.class);
 
-    static final String GRPC = "grpc-bom 1.85.1";
+    static final String GRPC = "grpc-bom 1.86.0";
     static final String NETTY = "netty-bom 4.2.22.Final";
-    static final String PROTOBUF = "protobuf-java 4.36.2";
+    static final String PROTOBUF = "protobuf-java 4.37.1";
     static final String JRAFT = "jraft-core 1.4.1";
-    static final String ROCKSDB = "org.rocksdb:rocksdbjni 11.8.1";
+    static final String ROCKSDB = "org.rocksdb:rocksdbjni 11.14.0";
 
     private static final String REMEDY =
             "Pin these versions, or use io.metastore:metastore-embedded, which relocates its dependencies";

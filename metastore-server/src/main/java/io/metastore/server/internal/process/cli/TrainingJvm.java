@@ -6,7 +6,7 @@ import java.util.List;
 
 /** A second JVM of a training run, whose classes and profiles stay out of the start-up cache. */
 final class TrainingJvm {
-    private static final int LAST_TESTED_JDK = 25;
+    private static final int TESTED_JDK = 25;
 
     private TrainingJvm() {}
 
@@ -19,18 +19,16 @@ final class TrainingJvm {
                 // JVM log lines would precede the result on standard output.
                 "-Xlog:disable",
                 "-Xlog:all=warning:stderr",
+                "--enable-native-access=ALL-UNNAMED",
                 "-Dcom.google.protobuf.use_unsafe_pre22_gencode=true",
                 "-cp",
                 System.getProperty("java.class.path")));
-        // As in the launcher, a later JDK than the tested ones gets only supported options.
-        int jdk = Runtime.version().feature();
-        boolean isLater = jdk > LAST_TESTED_JDK;
-        if (!isLater) {
+        // As in the launcher, a later JDK gets only supported options.
+        if (Runtime.version().feature() == TESTED_JDK) {
             command.add("-XX:TieredStopAtLevel=1");
-        }
-        if (jdk >= 24) { // suppresses warnings about libraries
-            command.add("--enable-native-access=ALL-UNNAMED");
-            command.add("--sun-misc-unsafe-memory-access=" + (isLater ? "warn" : "allow"));
+            command.add("--sun-misc-unsafe-memory-access=allow");
+        } else {
+            command.add("--sun-misc-unsafe-memory-access=warn");
         }
         command.addAll(List.of(program));
         return new ProcessBuilder(command);

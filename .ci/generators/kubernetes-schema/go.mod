@@ -1,3 +1,3 @@
 module metastore.io/ci/kubernetes-schema
 
-go 1.23
+go 1.27.0

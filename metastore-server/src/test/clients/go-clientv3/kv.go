@@ -11,7 +11,7 @@ import (
 )
 
 func kv(ctx context.Context, c *clientv3.Client) {
-	for i := 0; i < 20; i++ {
+	for i := range 20 {
 		_, err := c.Put(ctx, fmt.Sprintf("%sk%02d", root, i), fmt.Sprint(i))
 		must(err)
 	}

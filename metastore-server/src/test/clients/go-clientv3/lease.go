@@ -47,14 +47,12 @@ func session(c *clientv3.Client) *concurrency.Session {
 func mutex(ctx context.Context, c *clientv3.Client) {
 	var all sync.WaitGroup
 	count := 0
-	for i := 0; i < 4; i++ {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+	for range 4 {
+		all.Go(func() {
 			s := session(c)
 			defer s.Close()
 			m := concurrency.NewMutex(s, root+"mutex")
-			for j := 0; j < 10; j++ {
+			for range 10 {
 				must(m.Lock(ctx))
 				owned, err := c.Txn(ctx).If(m.IsOwner()).Commit()
 				must(err)
@@ -62,7 +60,7 @@ func mutex(ctx context.Context, c *clientv3.Client) {
 				count++
 				must(m.Unlock(ctx))
 			}
-		}()
+		})
 	}
 	all.Wait()
 	same("counted", count, 40)

@@ -24,15 +24,13 @@ import (
 // stm moves money between five accounts at every level of isolation that promises to keep its sum.
 func stm(ctx context.Context, c *clientv3.Client) {
 	account := func(i int) string { return root + "account" + strconv.Itoa(i%5) }
-	for i := 0; i < 5; i++ {
+	for i := range 5 {
 		_, err := c.Put(ctx, account(i), "100")
 		must(err)
 	}
 	var all sync.WaitGroup
-	for i := 0; i < 40; i++ {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+	for i := range 40 {
+		all.Go(func() {
 			level := []concurrency.Isolation{concurrency.SerializableSnapshot, concurrency.Serializable, concurrency.RepeatableReads}[i%3]
 			_, err := concurrency.NewSTM(c, func(s concurrency.STM) error {
 				from, _ := strconv.Atoi(s.Get(account(i)))
@@ -44,7 +42,7 @@ func stm(ctx context.Context, c *clientv3.Client) {
 				return nil
 			}, concurrency.WithIsolation(level), concurrency.WithPrefetch(account(i)), concurrency.WithAbortContext(ctx))
 			must(err)
-		}()
+		})
 	}
 	all.Wait()
 	get, err := c.Get(ctx, root, clientv3.WithPrefix())
@@ -58,7 +56,7 @@ func stm(ctx context.Context, c *clientv3.Client) {
 }
 
 func namespaced(ctx context.Context, c *clientv3.Client) {
-	inner := *c
+	inner := clientv3.NewCtxClient(ctx)
 	inner.KV = namespace.NewKV(c.KV, root)
 	inner.Watcher = namespace.NewWatcher(c.Watcher, root)
 	inner.Lease = namespace.NewLease(c.Lease, root)
@@ -79,7 +77,7 @@ func namespaced(ctx context.Context, c *clientv3.Client) {
 
 func ordered(ctx context.Context, c *clientv3.Client) {
 	kv := ordering.NewKV(c.KV, ordering.NewOrderViolationSwitchEndpointClosure(c))
-	for i := 0; i < 100; i++ {
+	for i := range 100 {
 		_, err := c.Put(ctx, root+"o", fmt.Sprint(i))
 		must(err)
 		get, err := kv.Get(ctx, root+"o", clientv3.WithSerializable())
@@ -96,7 +94,7 @@ func leased(ctx context.Context, c *clientv3.Client) {
 	two, closeTwo, err := leasing.NewKV(c, root+"leases/")
 	must(err)
 	defer closeTwo()
-	for i := 0; i < 20; i++ {
+	for i := range 20 {
 		owner, other := one, two
 		if i%2 == 1 {
 			owner, other = two, one

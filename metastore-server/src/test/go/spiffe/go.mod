@@ -1,5 +1,5 @@
 module metastore.io/spiffe
 
-go 1.24.0
+go 1.27.0
 
-require github.com/spiffe/go-spiffe/v2 v2.9.0
+require github.com/spiffe/go-spiffe/v2 v2.11.0

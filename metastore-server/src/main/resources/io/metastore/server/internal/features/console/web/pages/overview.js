@@ -119,7 +119,7 @@ function charts(readings, now) {
   const points = readings
     .slice(1)
     .map(({ time, totals }, i) => ({ age: now - time, ...rates(readings[i].totals, totals, time - readings[i].time) }));
-  /** @param {keyof points[0]} name */
+  /** @param {keyof (typeof points)[0]} name */
   const series = (name) => points.map((point) => point[name]);
   return h(
     "div",

@@ -41,7 +41,7 @@ public final class Lessor {
     private final List<Consumer<LeaseListener>> notifications = new ArrayList<>();
     private final LeaseKeys keys;
 
-    private volatile Set<Long> staleCheckpoints = ConcurrentHashMap.newKeySet();
+    private volatile StaleCheckpoints staleCheckpoints;
 
     public Lessor(KvEngine engine) {
         this(engine, null);
@@ -58,6 +58,7 @@ public final class Lessor {
         this.store = store;
         this.engine = engine;
         this.keys = new LeaseKeys(engine);
+        this.staleCheckpoints = StaleCheckpoints.read(engine);
         load();
     }
 
@@ -76,7 +77,7 @@ public final class Lessor {
 
     /** The leases that still have a checkpoint from before a recovery. The leader must renew them. */
     public Set<Long> withStaleCheckpoints() {
-        return Set.copyOf(staleCheckpoints);
+        return staleCheckpoints.ids();
     }
 
     public int size() {
@@ -161,7 +162,7 @@ public final class Lessor {
         findNow(id).ifPresent(lease -> {
             Lease checkpointed = lease.withRemaining(remainingSeconds);
             put(batch, checkpointed);
-            staleCheckpoints.remove(id);
+            staleCheckpoints.remove(batch, id);
             notifications.add(listener -> listener.checkpointed(checkpointed));
         });
     }
@@ -172,8 +173,9 @@ public final class Lessor {
     }
 
     /** Like {@link #clearCheckpoints}, but leaves the work to the leader: see {@link #withStaleCheckpoints}. */
-    public void markCheckpointsStale() {
-        staleCheckpoints = Sets.newConcurrentHashSet(checkpointedNow());
+    public void markCheckpointsStale(EngineBatch batch) {
+        // The leader renews the marked leases once per term, so it must see all of the marks or none.
+        staleCheckpoints = staleCheckpoints.with(batch, checkpointedNow());
     }
 
     private List<Long> checkpointedNow() {
@@ -192,7 +194,7 @@ public final class Lessor {
         batch.delete(Bucket.LEASE, LeaseKeys.idBytes(id));
         changes.put(id, Optional.empty());
         keys.revoked(id);
-        staleCheckpoints.remove(id);
+        staleCheckpoints.remove(batch, id);
         notifications.add(listener -> listener.revoked(id));
     }
 
@@ -238,7 +240,7 @@ public final class Lessor {
      */
     public void reload() {
         keys.forgetAll();
-        staleCheckpoints.clear();
+        staleCheckpoints = StaleCheckpoints.read(engine);
         changes.clear();
         notifications.clear();
         leases.clear();

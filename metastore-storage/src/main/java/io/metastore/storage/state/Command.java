@@ -390,7 +390,9 @@ public sealed interface Command {
     record MergeLevels(LevelRecord levels) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
-            return txn.mergeLevels(levels);
+            Outcome outcome = txn.members().mergeLevels(levels);
+            txn.compactGapsIfHeld();
+            return outcome;
         }
     }
 

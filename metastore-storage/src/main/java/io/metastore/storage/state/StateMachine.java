@@ -87,7 +87,6 @@ public final class StateMachine implements AutoCloseable {
         this.txn = new StateTxn(writer, leases, alarms, members, auth, standby);
         this.publishedCompaction = store.compactedRevision();
         this.applied = AppliedMark.read(engine);
-        txn.restoreStaleCheckpointMarks();
     }
 
     /**
@@ -227,7 +226,6 @@ public final class StateMachine implements AutoCloseable {
         members.reload();
         auth.reload();
         standby.reload();
-        txn.restoreStaleCheckpointMarks();
         publishedCompaction = store.compactedRevision();
         applied = AppliedMark.read(engine);
         listeners.forEach(ChangeListener::reset);

@@ -2,7 +2,6 @@ package io.metastore.storage.state;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
-import io.metastore.api.log.LevelRecord;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
@@ -357,34 +356,13 @@ public final class StateTxn {
                     after == 0 ? revision : Math.min(after, revision), next.applyAsLong(revision)));
             // The lost entries may have renewed the leases. Members of level 5 keep the checkpoints, so the leader
             // clears them.
-            if (mayHaveStaleCheckpoints()) {
-                leases.markCheckpointsStale();
-            } else {
+            if (members.levelNow() >= FeatureLevel.RESERVED_KEYS) {
                 leases.clearCheckpoints(keys.batch());
+            } else {
+                leases.markCheckpointsStale(keys.batch());
             }
             compactGapsIfHeld();
         }
-    }
-
-    /** Call it after loading the state. The marks are not stored, and the leader may not have cleared the checkpoints yet. */
-    void restoreStaleCheckpointMarks() {
-        if (mayHaveStaleCheckpoints()) {
-            leases.markCheckpointsStale();
-        }
-    }
-
-    Outcome mergeLevels(LevelRecord levels) {
-        boolean wereStale = mayHaveStaleCheckpoints();
-        Outcome outcome = memberChanges.mergeLevels(levels);
-        if (wereStale && !mayHaveStaleCheckpoints()) {
-            leases.clearCheckpoints(keys.batch());
-        }
-        compactGapsIfHeld();
-        return outcome;
-    }
-
-    private boolean mayHaveStaleCheckpoints() {
-        return keys.gaps().end() > 0 && members.levelNow() < FeatureLevel.RESERVED_KEYS;
     }
 
     /** Stored logs can have a hold below the level of gaps, which compacted them for a release that knew none. */

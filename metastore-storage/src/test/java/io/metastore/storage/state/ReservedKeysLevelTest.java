@@ -9,17 +9,18 @@ import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.engine.MemoryEngine;
-import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.MvccConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,42 +81,60 @@ class ReservedKeysLevelTest {
         checkpointAtLevel5();
         apply(new Command.SkipRevisions(0, 900));
 
-        try (StateMachine restarted = StateMachine.open(engine, MvccConfig.DEFAULT)) {
-            assertThat(restarted.leases().withStaleCheckpoints()).containsExactly(LEASE);
-        }
+        assertThat(staleAfterRestart()).containsExactly(LEASE);
         state.saveTo(directory.resolve("snapshot"));
         state.loadFrom(directory.resolve("snapshot"));
         assertThat(state.leases().withStaleCheckpoints()).containsExactly(LEASE);
     }
 
     @Test
-    void riseToLevel6ClearsACheckpointFromBeforeARecovery() {
+    void staleCheckpointStaysMarkedAfterTheRiseToLevel6() {
         checkpointAtLevel5();
         apply(new Command.SkipRevisions(0, 900));
-        assertThat(state.leases().find(LEASE)).contains(new Lease(LEASE, 60, 20));
 
         holdAt(0);
 
-        assertThat(state.leases().find(LEASE)).contains(new Lease(LEASE, 60, 0));
+        assertThat(staleAfterRestart()).containsExactly(LEASE);
+    }
+
+    /** Otherwise every restart would renew the lease of a dead owner. */
+    @Test
+    void checkpointFromAfterARecoveryIsNotStale() {
+        checkpointAtLevel5();
+        apply(new Command.SkipRevisions(0, 900));
+
+        checkpoint(0);
+        checkpoint(30);
+
+        assertThat(staleAfterRestart()).isEmpty();
     }
 
     @Test
-    void upgradeWithoutARecoveryKeepsCheckpoints() {
+    void revokedLeaseLeavesNoMark() {
         checkpointAtLevel5();
+        apply(new Command.SkipRevisions(0, 900));
+
+        apply(new Command.LeaseRevoke(
+                LeaseRevokeRequest.newBuilder().setID(LEASE).build()));
+
+        assertThat(staleAfterRestart()).isEmpty();
+    }
+
+    private Set<Long> staleAfterRestart() {
         try (StateMachine restarted = StateMachine.open(engine, MvccConfig.DEFAULT)) {
-            assertThat(restarted.leases().withStaleCheckpoints()).isEmpty();
+            return restarted.leases().withStaleCheckpoints();
         }
-
-        holdAt(0);
-
-        assertThat(state.leases().find(LEASE)).contains(new Lease(LEASE, 60, 20));
     }
 
     private void checkpointAtLevel5() {
         apply(GRANT);
         holdAtLevel5();
+        checkpoint(20);
+    }
+
+    private void checkpoint(long remainingSeconds) {
         LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
-        request.addCheckpointsBuilder().setID(LEASE).setRemainingTTL(20);
+        request.addCheckpointsBuilder().setID(LEASE).setRemainingTTL(remainingSeconds);
         apply(new Command.LeaseCheckpoint(request.build()));
     }
 

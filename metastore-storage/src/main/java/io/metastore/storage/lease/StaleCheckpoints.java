@@ -1,0 +1,61 @@
+package io.metastore.storage.lease;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.common.primitives.Bytes;
+import io.metastore.storage.engine.Bucket;
+import io.metastore.storage.engine.Cursor;
+import io.metastore.storage.engine.EngineBatch;
+import io.metastore.storage.engine.EngineReader;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The leases whose checkpoint is from before a recovery at feature level 5. The apply thread changes them, and any thread reads them.
+ *
+ * <p>Each has an empty row in {@code meta}, so that the mark outlasts a restart and travels in a Raft snapshot. Hashes leave that
+ * bucket out, and the previous release ignores the rows.
+ */
+final class StaleCheckpoints {
+    private static final byte[] PREFIX = "lease.stale.".getBytes(US_ASCII);
+    private static final byte[] PREFIX_END = "lease.stale/".getBytes(US_ASCII);
+
+    private final Set<Long> ids = ConcurrentHashMap.newKeySet();
+
+    private StaleCheckpoints() {}
+
+    static StaleCheckpoints read(EngineReader engine) {
+        StaleCheckpoints stored = new StaleCheckpoints();
+        try (Cursor cursor = engine.cursor(Bucket.META, PREFIX, PREFIX_END)) {
+            while (cursor.next()) {
+                stored.ids.add(ByteBuffer.wrap(cursor.key()).getLong(PREFIX.length));
+            }
+        }
+        return stored;
+    }
+
+    Set<Long> ids() {
+        return Set.copyOf(ids);
+    }
+
+    /** Stores further marks, and returns a copy that has them. */
+    StaleCheckpoints with(EngineBatch batch, List<Long> added) {
+        added.forEach(id -> batch.put(Bucket.META, key(id), new byte[0]));
+        StaleCheckpoints all = new StaleCheckpoints();
+        all.ids.addAll(ids);
+        all.ids.addAll(added);
+        return all;
+    }
+
+    void remove(EngineBatch batch, long id) {
+        if (ids.remove(id)) {
+            batch.delete(Bucket.META, key(id));
+        }
+    }
+
+    private static byte[] key(long id) {
+        return Bytes.concat(PREFIX, LeaseKeys.idBytes(id));
+    }
+}

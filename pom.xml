@@ -814,7 +814,8 @@
                 <compilerArgs>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xlint:all,-processing,-serial</arg>
+                  <!-- The switches that protoc generates fall through. In other code, Error Prone reports that. -->
+                  <arg>-Xlint:all,-fallthrough,-processing,-serial</arg>
                   <arg>${compiler.warnings}</arg>
                   <arg>${compiler.checks}</arg>
                 </compilerArgs>

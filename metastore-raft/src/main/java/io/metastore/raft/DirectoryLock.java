@@ -58,7 +58,7 @@ public final class DirectoryLock implements AutoCloseable {
         try {
             FileChannel opened = FileChannel.open(dir, StandardOpenOption.READ);
             guard = opened;
-            var unused = opened.tryLock(0, Long.MAX_VALUE, true);
+            var _ = opened.tryLock(0, Long.MAX_VALUE, true);
             return true;
         } catch (OverlappingFileLockException held) {
             return false;

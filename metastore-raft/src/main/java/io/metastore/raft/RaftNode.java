@@ -239,7 +239,7 @@ public final class RaftNode implements AutoCloseable {
      */
     public CompletableFuture<Void> changeMembers(RaftMembers members) {
         if (leadership().self() && members.learners().stream().anyMatch(id -> !followers.isConnected(id))) {
-            var unused = snapshotRefresh.refresh(); // while the new member starts
+            var _ = snapshotRefresh.refresh(); // while the new member starts
         }
         return reconfiguration.change(members);
     }

@@ -370,7 +370,7 @@ public final class ReadBarrier {
 
     private void later(Runnable task, long delayMillis) {
         try {
-            var unused = timer.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
+            var _ = timer.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             // Closing: close() fails the waiting reads.
         }

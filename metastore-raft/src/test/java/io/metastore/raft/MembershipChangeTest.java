@@ -134,8 +134,9 @@ class MembershipChangeTest {
         group.change(leader, Set.of(leader, remaining), Set.of());
 
         assertThat(group.node(leader).isNeeded(leaving)).isFalse();
-        eventually("the follower learns that the removal is committed", () -> !group.node(remaining)
-                .isNeeded(leaving));
+        eventually(
+                "the follower learns that the removal is committed",
+                () -> !group.node(remaining).isNeeded(leaving));
     }
 
     @Test

@@ -118,8 +118,11 @@ class RaftGroupTest {
             group.stop(old);
 
             var nodes = group.running().values();
-            eventually("a new leader", () -> nodes.stream().allMatch(node -> group.running()
-                    .containsKey(node.latestLeadership().leaderMemberId())));
+            eventually(
+                    "a new leader",
+                    () -> nodes.stream()
+                            .allMatch(node -> group.running()
+                                    .containsKey(node.latestLeadership().leaderMemberId())));
             RaftNode leader =
                     group.node(nodes.iterator().next().latestLeadership().leaderMemberId());
             CompletableFuture<Void> confirmed = new CompletableFuture<>();
@@ -194,9 +197,11 @@ class RaftGroupTest {
         assertThatThrownBy(() -> group.read(old).get(10, TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOf(RaftException.Refused.class);
-        eventually("another leader", () -> group.running().entrySet().stream()
-                .anyMatch(each ->
-                        each.getKey() != old && each.getValue().leadership().self()));
+        eventually(
+                "another leader",
+                () -> group.running().entrySet().stream()
+                        .anyMatch(each -> each.getKey() != old
+                                && each.getValue().leadership().self()));
         long leader = group.running().entrySet().stream()
                 .filter(each ->
                         each.getKey() != old && each.getValue().leadership().self())
@@ -274,9 +279,11 @@ class RaftGroupTest {
         group.node(old).propose(new Add(1));
         group.unknown++;
         try {
-            eventually("another leader", () -> group.running().entrySet().stream()
-                    .anyMatch(each ->
-                            each.getKey() != old && each.getValue().leadership().self()));
+            eventually(
+                    "another leader",
+                    () -> group.running().entrySet().stream()
+                            .anyMatch(each -> each.getKey() != old
+                                    && each.getValue().leadership().self()));
         } finally {
             disk.countDown();
         }
@@ -310,8 +317,9 @@ class RaftGroupTest {
         group.startAll();
         long follower = group.awaitFollower();
         RaftNode leader = group.node(group.awaitLeader());
-        eventually("a response from the follower", () -> leader.lastLogIndexOf(follower)
-                .isPresent());
+        eventually(
+                "a response from the follower",
+                () -> leader.lastLogIndexOf(follower).isPresent());
 
         group.stop(follower);
 

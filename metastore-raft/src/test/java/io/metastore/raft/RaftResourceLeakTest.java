@@ -70,8 +70,9 @@ class RaftResourceLeakTest {
         }
         assertThat(group.read(group.awaitFollower()).get()).isGreaterThanOrEqualTo(1000);
         group.close();
-        eventually("no thread: " + threadsBesides(before), () -> threadsBesides(before)
-                .isEmpty());
+        eventually(
+                "no thread: " + threadsBesides(before),
+                () -> threadsBesides(before).isEmpty());
         OpenFiles.assertNoneUnder(dir);
     }
 
@@ -102,8 +103,9 @@ class RaftResourceLeakTest {
         Files.writeString(group.dirOf(1).resolve("meta").resolve("vote"), "x");
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         assertThatThrownBy(() -> group.start(1)).isInstanceOf(RaftStartException.class);
-        eventually("no thread: " + threadsBesides(before), () -> threadsBesides(before)
-                .isEmpty());
+        eventually(
+                "no thread: " + threadsBesides(before),
+                () -> threadsBesides(before).isEmpty());
         OpenFiles.assertNoneUnder(dir);
     }
 

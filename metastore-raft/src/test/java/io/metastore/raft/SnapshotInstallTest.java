@@ -520,8 +520,10 @@ class SnapshotInstallTest {
 
         part.passOn();
         awaitSnapshotAtLateMember();
-        eventually("the member to catch up", () -> group.running().values().stream()
-                .anyMatch(node -> node.lastLogIndexOf(LATE).isPresent()));
+        eventually(
+                "the member to catch up",
+                () -> group.running().values().stream()
+                        .anyMatch(node -> node.lastLogIndexOf(LATE).isPresent()));
     }
 
     private static final class IgnoredReply implements PeerTransport.Reply {

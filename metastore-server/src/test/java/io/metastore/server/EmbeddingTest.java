@@ -279,7 +279,7 @@ class EmbeddingTest {
                 .filter(thread -> !thread.getName().startsWith("grpc-default-executor"))
                 // All members share this jraft pool. It grows with concurrency and keeps idle threads for a minute.
                 .filter(thread -> !thread.getName().startsWith("JRaft-Group-Default-Executor"))
-                .map(thread -> thread.getName() + "#" + thread.getId())
+                .map(thread -> thread.getName() + "#" + thread.threadId())
                 .collect(Collectors.toSet());
     }
 

@@ -15,20 +15,16 @@ public enum CallKind {
     OTHER;
 
     public static CallKind of(Request request) {
-        if (request instanceof Request.Range range) {
-            return range.end().length == 0 ? GET : RANGE;
-        } else if (request instanceof Request.Put) {
-            return PUT;
-        } else if (request instanceof Request.Txn) {
-            return TXN;
-        } else if (request instanceof Request.Delete) {
-            return DELETE;
-        } else if (request instanceof Request.Compact) {
-            return COMPACT;
-        } else if (request instanceof Request.Grant) {
-            return GRANT;
-        }
-        return request instanceof Request.Revoke ? REVOKE : OTHER;
+        return switch (request) {
+            case Request.Range range -> range.end().length == 0 ? GET : RANGE;
+            case Request.Put _ -> PUT;
+            case Request.Txn _ -> TXN;
+            case Request.Delete _ -> DELETE;
+            case Request.Compact _ -> COMPACT;
+            case Request.Grant _ -> GRANT;
+            case Request.Revoke _ -> REVOKE;
+            default -> OTHER;
+        };
     }
 
     public String label() {

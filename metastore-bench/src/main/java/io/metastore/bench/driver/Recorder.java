@@ -15,7 +15,7 @@ public final class Recorder {
     private final Errors errors = new Errors();
 
     void call(CallKind kind, long nanos) {
-        Latency.record(calls.computeIfAbsent(kind, unused -> Latency.newHistogram()), nanos);
+        Latency.record(calls.computeIfAbsent(kind, _ -> Latency.newHistogram()), nanos);
     }
 
     void operation(long startNanos, long nowNanos) {

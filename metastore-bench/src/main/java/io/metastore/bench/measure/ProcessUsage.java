@@ -81,7 +81,7 @@ public final class ProcessUsage {
         } catch (IOException e) {
             throw new IllegalStateException("cannot read the threads of process " + pid + ": is it gone?", e);
         }
-        return threads;
+        return Map.copyOf(threads);
     }
 
     /** Sums the time of HotSpot's JIT compiler threads; 0 for a process that is not a JVM. */

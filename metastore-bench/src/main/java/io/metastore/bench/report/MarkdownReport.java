@@ -39,72 +39,67 @@ record MarkdownReport(Recording recording, Profile profile) {
     private @Nullable Object value(String name, List<String> arguments) {
         String first = arguments.isEmpty() ? "" : arguments.get(0);
         String second = arguments.size() < 2 ? "" : arguments.get(1);
-        Object value =
-                switch (name) {
-                    // The run
-                    case "fact" -> recording.fact(first).trim();
-                    case "etcdFact" ->
-                        when(recording.has(ETCD), recording.fact(first).trim());
-                    case "version" -> recording.version();
-                    case "recorded" ->
-                        recording.object(first).filter(found -> second.isEmpty() || found.equals(second));
-                    case "exceeds" -> when(recording.number(first) > Long.parseLong(second), recording.number(first));
-                    case "hasChart" ->
-                        Stream.of(Plot.values())
-                                .filter(plot -> plot.file.equals(first) && plot.hasData(recording))
-                                .findAny();
-                    case "jmh" -> MicroBenchmarks.metric(recording, first, second);
-                    case "whyNoJmh" -> MicroBenchmarks.missingReason(recording);
-                    case "complete" -> when(recording.isComplete(), name);
-                    // The profile
-                    case "profileOption" -> profile.name().matches("quick|full") ? " --" + profile.name() : "";
-                    case "share" -> grouped(profile.share(Integer.parseInt(first)));
-                    case "clients" -> profile.clients();
-                    case "valueSizes" -> profile.valueBytes();
-                    case "watchers" -> profile.watchers();
-                    case "watcherCounts" ->
-                        profile.watchers().stream().map(MarkdownReport::grouped).collect(joining(" / "));
-                    case "fewestWatchers" -> Collections.min(profile.watchers());
-                    case "mostWatchers" -> Collections.max(profile.watchers());
-                    case "memoryArguments" -> memoryArguments(first);
-                    case "jmhArguments" -> String.join("' '", MicroBenchmarks.arguments(profile, Path.of("jmh.json")));
-                    case "targetError" -> 100 * Repetition.TARGET_ERROR;
-                    case "maxRounds" -> Repetition.MAX_ROUNDS;
-                    // One row, and a figure
-                    case "command" -> recording.command(first);
-                    case "rounds" -> recording.runs(first, OURS).size();
-                    case "duration" -> duration(first);
-                    case "worstErrors" ->
-                        recording.spread(first, OURS, new Figure("errors")).map(errors -> Math.round(errors.max()));
-                    case "median" -> recording.median(first, OURS, new Figure(second));
-                    case "ratio" -> recording.ratio(first, new Figure(second));
-                    case "compare" -> compare(first, second);
-                    case "point" -> compare(first, "per_second") + " | " + pair(first, "p99_us*0.001");
-                    // All rows
-                    case "rows" -> recording.rows();
-                    case "failedRows" ->
-                        recording.rows().stream().filter(this::hasFailed).count();
-                    case "compared" ->
-                        Optional.of(recording.comparisons(new Figure(first)).size())
-                                .filter(rows -> rows > 0);
-                    case "disturbedRows" -> disturbedRows();
-                    case "disturbanceFactor" -> Recording.DISTURBANCE_FACTOR;
-                    case "count" -> differing(first, second).size();
-                    case "largest" -> largest(first, second);
-                    case "range" -> range(recording.comparisons(new Figure(first)));
-                    case "ownClientRange" -> range(throughputs(false));
-                    case "jetcdRange" -> range(throughputs(true));
-                    case "briefRows" ->
-                        throughputs(false).stream().filter(this::isBrief).count();
-                    case "variation" -> variation();
-                    // Formats
-                    case "upper" -> first.toUpperCase(Locale.ROOT);
-                    case "grouped" -> grouped(Integer.parseInt(first));
-                    case "bytes" -> bytes(Integer.parseInt(first));
-                    case "both" -> both(first, second, arguments.subList(2, arguments.size()));
-                    default ->
-                        ofServer(name, first, arguments.isEmpty() ? arguments : arguments.subList(1, arguments.size()));
-                };
+        Object value = switch (name) {
+            // The run
+            case "fact" -> recording.fact(first).trim();
+            case "etcdFact" -> when(recording.has(ETCD), recording.fact(first).trim());
+            case "version" -> recording.version();
+            case "recorded" -> recording.object(first).filter(found -> second.isEmpty() || found.equals(second));
+            case "exceeds" -> when(recording.number(first) > Long.parseLong(second), recording.number(first));
+            case "hasChart" ->
+                Stream.of(Plot.values())
+                        .filter(plot -> plot.file.equals(first) && plot.hasData(recording))
+                        .findAny();
+            case "jmh" -> MicroBenchmarks.metric(recording, first, second);
+            case "whyNoJmh" -> MicroBenchmarks.missingReason(recording);
+            case "complete" -> when(recording.isComplete(), name);
+            // The profile
+            case "profileOption" -> profile.name().matches("quick|full") ? " --" + profile.name() : "";
+            case "share" -> grouped(profile.share(Integer.parseInt(first)));
+            case "clients" -> profile.clients();
+            case "valueSizes" -> profile.valueBytes();
+            case "watchers" -> profile.watchers();
+            case "watcherCounts" ->
+                profile.watchers().stream().map(MarkdownReport::grouped).collect(joining(" / "));
+            case "fewestWatchers" -> Collections.min(profile.watchers());
+            case "mostWatchers" -> Collections.max(profile.watchers());
+            case "memoryArguments" -> memoryArguments(first);
+            case "jmhArguments" -> String.join("' '", MicroBenchmarks.arguments(profile, Path.of("jmh.json")));
+            case "targetError" -> 100 * Repetition.TARGET_ERROR;
+            case "maxRounds" -> Repetition.MAX_ROUNDS;
+            // One row, and a figure
+            case "command" -> recording.command(first);
+            case "rounds" -> recording.runs(first, OURS).size();
+            case "duration" -> duration(first);
+            case "worstErrors" ->
+                recording.spread(first, OURS, new Figure("errors")).map(errors -> Math.round(errors.max()));
+            case "median" -> recording.median(first, OURS, new Figure(second));
+            case "ratio" -> recording.ratio(first, new Figure(second));
+            case "compare" -> compare(first, second);
+            case "point" -> compare(first, "per_second") + " | " + pair(first, "p99_us*0.001");
+            // All rows
+            case "rows" -> recording.rows();
+            case "failedRows" ->
+                recording.rows().stream().filter(this::hasFailed).count();
+            case "compared" ->
+                Optional.of(recording.comparisons(new Figure(first)).size()).filter(rows -> rows > 0);
+            case "disturbedRows" -> disturbedRows();
+            case "disturbanceFactor" -> Recording.DISTURBANCE_FACTOR;
+            case "count" -> differing(first, second).size();
+            case "largest" -> largest(first, second);
+            case "range" -> range(recording.comparisons(new Figure(first)));
+            case "ownClientRange" -> range(throughputs(false));
+            case "jetcdRange" -> range(throughputs(true));
+            case "briefRows" ->
+                throughputs(false).stream().filter(this::isBrief).count();
+            case "variation" -> variation();
+            // Formats
+            case "upper" -> first.toUpperCase(Locale.ROOT);
+            case "grouped" -> grouped(Integer.parseInt(first));
+            case "bytes" -> bytes(Integer.parseInt(first));
+            case "both" -> both(first, second, arguments.subList(2, arguments.size()));
+            default -> ofServer(name, first, arguments.isEmpty() ? arguments : arguments.subList(1, arguments.size()));
+        };
         return value instanceof List<?> items ? items : text(value);
     }
 
@@ -279,11 +274,12 @@ record MarkdownReport(Recording recording, Profile profile) {
                     .add(100 * (ratio.max() - ratio.min()) / ratio.median());
         }
         widths.remove(0);
-        Stream<String> lines = widths.entrySet().stream().map(rows -> "| %s | %s | %s |"
-                .formatted(
-                        rows.getKey(),
-                        rows.getValue().size(),
-                        Numbers.text(rows.getKey() == 1 ? Spread.NONE : Spread.of(rows.getValue()))));
+        Stream<String> lines = widths.entrySet().stream()
+                .map(rows -> "| %s | %s | %s |"
+                        .formatted(
+                                rows.getKey(),
+                                rows.getValue().size(),
+                                Numbers.text(rows.getKey() == 1 ? Spread.NONE : Spread.of(rows.getValue()))));
         return join(lines, "\n");
     }
 

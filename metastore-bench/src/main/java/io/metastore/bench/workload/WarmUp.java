@@ -27,7 +27,7 @@ final class WarmUp {
                     .then(Call.of(Request.createIfAbsent(key, value)))
                     .then(Call.of(Request.prefix(key).withLimit(1)))
                     .then(Call.of(Request.delete(key)));
-            var unused = session.run("warm-up", new Plan(WORKERS, 0, time, 0), worker -> script);
+            var _ = session.run("warm-up", new Plan(WORKERS, 0, time, 0), worker -> script);
         }
     }
 }

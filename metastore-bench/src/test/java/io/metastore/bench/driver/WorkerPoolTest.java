@@ -91,9 +91,11 @@ class WorkerPoolTest {
     @Test
     void failedCallAbortsItsOperation() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.FAILED_PUTS)) {
-            Phase phase = run(etcd, new Plan(2, 5, Duration.ofSeconds(30), 0), (number, startNanos) -> Call.of(
-                            Request.put(bytes("k"), bytes("v")))
-                    .then(Call.of(Request.get(bytes("k")))));
+            Phase phase = run(
+                    etcd,
+                    new Plan(2, 5, Duration.ofSeconds(30), 0),
+                    (number, startNanos) ->
+                            Call.of(Request.put(bytes("k"), bytes("v"))).then(Call.of(Request.get(bytes("k")))));
 
             assertThat(phase.recorder().operations()).isZero();
             assertThat(phase.recorder().calls()).isZero();

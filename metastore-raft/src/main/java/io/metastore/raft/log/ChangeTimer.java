@@ -54,7 +54,7 @@ final class ChangeTimer {
     private void schedule() {
         scheduled = true;
         try {
-            var unused = executor.schedule(this::fire, periodMillis, TimeUnit.MILLISECONDS);
+            var _ = executor.schedule(this::fire, periodMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException closing) {
             // The owner records its final state when it closes.
         }

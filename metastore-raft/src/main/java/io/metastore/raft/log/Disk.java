@@ -39,9 +39,7 @@ final class Disk {
     }
 
     static void createDirectories(Path dir) throws IOException {
-        if (!Files.isDirectory(dir)) { // it may be a symlink to a directory, which Java before 17.0.14 would refuse
-            Files.createDirectories(dir, PRIVATE_DIRECTORY);
-        }
+        Files.createDirectories(dir, PRIVATE_DIRECTORY);
     }
 
     /**

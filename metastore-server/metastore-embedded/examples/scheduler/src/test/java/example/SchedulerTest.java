@@ -128,8 +128,10 @@ class SchedulerTest {
     private void makeBusy(Instance instance, String batch) {
         submitPaused(batch);
         setPaused(false);
-        await(instance.name + " completes a job", () -> store.scan("jobs/" + batch).stream()
-                .anyMatch(job -> job.value().equals("done by " + instance.name)));
+        await(
+                instance.name + " completes a job",
+                () -> store.scan("jobs/" + batch).stream()
+                        .anyMatch(job -> job.value().equals("done by " + instance.name)));
     }
 
     /** Queues five jobs for each worker. */

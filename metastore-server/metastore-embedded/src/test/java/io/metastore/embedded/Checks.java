@@ -32,8 +32,9 @@ public final class Checks {
                         throw failed.getCause();
                     }
                 })
-                .isInstanceOfSatisfying(RejectedException.class, rejected -> assertThat(rejected.reason())
-                        .isEqualTo(reason));
+                .isInstanceOfSatisfying(
+                        RejectedException.class,
+                        rejected -> assertThat(rejected.reason()).isEqualTo(reason));
     }
 
     /** Writes beside a transaction's function, whose own thread may not. */

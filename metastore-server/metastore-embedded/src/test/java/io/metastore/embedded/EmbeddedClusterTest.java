@@ -253,8 +253,9 @@ class EmbeddedClusterTest {
         waiting.close();
         assertThatThrownBy(() -> waiting.whenReady().get())
                 .cause()
-                .isInstanceOfSatisfying(StartupException.class, failure -> assertThat(failure.reason())
-                        .isEqualTo(StartupException.Reason.CANCELLED));
+                .isInstanceOfSatisfying(
+                        StartupException.class,
+                        failure -> assertThat(failure.reason()).isEqualTo(StartupException.Reason.CANCELLED));
     }
 
     @Test
@@ -309,8 +310,9 @@ class EmbeddedClusterTest {
 
         assertThatThrownBy(() -> empty.whenTerminated().get())
                 .cause()
-                .isInstanceOfSatisfying(StartupException.class, failure -> assertThat(failure.reason())
-                        .isEqualTo(StartupException.Reason.DATA_LOST));
+                .isInstanceOfSatisfying(
+                        StartupException.class,
+                        failure -> assertThat(failure.reason()).isEqualTo(StartupException.Reason.DATA_LOST));
     }
 
     /** If each release waited for a timeout of its own, this would outlast the test's. */
@@ -340,8 +342,10 @@ class EmbeddedClusterTest {
 
     private static void assertFails(MetaStore.Builder builder, StartupException.Reason reason) {
         assertThatThrownBy(() -> builder.start().close())
-                .isInstanceOfSatisfying(StartupException.class, failure -> assertThat(failure.reason())
-                        .as(failure.getMessage())
-                        .isEqualTo(reason));
+                .isInstanceOfSatisfying(
+                        StartupException.class,
+                        failure -> assertThat(failure.reason())
+                                .as(failure.getMessage())
+                                .isEqualTo(reason));
     }
 }

@@ -102,8 +102,10 @@ class ContextsTest {
                 var configured = builder(Service.class).parent(parent).run()) {
             assertThat(client(configured)).isSameAs(client(parent));
             client(parent).put("config/greeting", "hello");
-            await("all follow", () -> Stream.of(parent, plain, configured)
-                    .allMatch(context -> context.getEnvironment().containsProperty("greeting")));
+            await(
+                    "all follow",
+                    () -> Stream.of(parent, plain, configured)
+                            .allMatch(context -> context.getEnvironment().containsProperty("greeting")));
 
             assertThatThrownBy(() -> start(IMPORT, dataDir()))
                     .isInstanceOf(StartupException.class)
@@ -139,8 +141,9 @@ class ContextsTest {
                 start("spring.cloud.bootstrap.enabled=true", "spring.cloud.bootstrap.location=" + directory.toUri())) {
             app.getBean(ContextRefresher.class).refresh();
             client(app).put("config/greeting", "hello");
-            await("it overrides the file", () -> "hello"
-                    .equals(app.getEnvironment().getProperty("greeting")));
+            await(
+                    "it overrides the file",
+                    () -> "hello".equals(app.getEnvironment().getProperty("greeting")));
         }
     }
 

@@ -230,8 +230,9 @@ class TakeOverTest {
                 app.getBean(SslBundleRegistry.class)
                         .updateBundle("store", app.getBean(SslBundles.class).getBundle("renewed"));
 
-                await("it has loaded", () -> "over TLS"
-                        .equals(app.getEnvironment().getProperty("greeting")));
+                await(
+                        "it has loaded",
+                        () -> "over TLS".equals(app.getEnvironment().getProperty("greeting")));
             }
         }
     }

@@ -32,7 +32,7 @@ record Address(Endpoint endpoint, @Nullable InetAddress ip) {
         Address preferred = addresses.get(0);
         Collections.shuffle(addresses);
         addresses.sort(Comparator.comparing(address -> !address.hasFamilyOf(preferred)));
-        return addresses;
+        return List.copyOf(addresses);
     }
 
     private static boolean isProxied(Endpoint endpoint) {

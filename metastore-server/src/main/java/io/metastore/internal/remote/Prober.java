@@ -192,7 +192,7 @@ final class Prober {
             if (health.responds()) {
                 meter.readSettings();
             }
-            var unused = timer.apply(Duration.ZERO, () -> {
+            var _ = timer.apply(Duration.ZERO, () -> {
                 if (!result.isDone() && health.responds()) {
                     long now = System.nanoTime();
                     congested = false;

@@ -167,6 +167,7 @@ final class UnaryCall<Q, R> {
                 && !(request instanceof RangeRequest range && range.getSerializable());
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void retryOrFail(CompletableFuture<String> token, CallException failure) {
         lastFailure = failure;
         boolean isStale = invoker.discardIfStale(token, failure);

@@ -201,7 +201,7 @@ public final class ChainVerifier {
             buildPath(issuer, new X509Certificate[] {path.get(depth)});
             checkMaySign(issuer, depth);
         }
-        return path;
+        return List.copyOf(path);
     }
 
     /** Returns the verified path from the leaf up to, but without, the root. */

@@ -28,8 +28,10 @@ public record ClientFiles(
     public ReloadedContext<SslContext> load(Supplier<SslContextBuilder> builders) {
         try {
             return new ReloadedContext<>(
-                    certificate, key, verifiesServer ? trustedCa : null, files -> configure(builders.get(), files)
-                            .build());
+                    certificate,
+                    key,
+                    verifiesServer ? trustedCa : null,
+                    files -> configure(builders.get(), files).build());
         } catch (IOException unusable) {
             throw new IllegalArgumentException(unusable.getMessage(), unusable);
         }

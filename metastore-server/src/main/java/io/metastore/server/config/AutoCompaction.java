@@ -24,38 +24,38 @@ public sealed interface AutoCompaction {
             return parse(mode, "0", problems);
         }
         boolean number = retention.matches("\\d{1,18}");
-        switch (mode) {
+        return switch (mode) {
             case "periodic" -> {
                 Optional<Duration> period =
                         number ? Optional.of(Duration.ofHours(Long.parseLong(retention))) : GoDuration.parse(retention);
                 if (period.isEmpty()) {
                     problems.add("--auto-compaction-retention: not a number of hours or a duration: " + retention
                             + "; expected " + FlagKind.EXPECTED_DURATION);
-                    return new Off();
+                    yield new Off();
                 }
-                return period.get().isZero() ? new Off() : new Periodic(period.get());
+                yield period.get().isZero() ? new Off() : new Periodic(period.get());
             }
             case "revision" -> {
                 if (!number) {
                     problems.add("--auto-compaction-retention: not a number of revisions: " + retention
                             + "; expected an integer such as 10000");
-                    return new Off();
+                    yield new Off();
                 }
                 long revisions = Long.parseLong(retention);
-                return revisions == 0 ? new Off() : new Revisions(revisions);
+                yield revisions == 0 ? new Off() : new Revisions(revisions);
             }
             case "quota" -> {
                 if (!retention.equals("0")) {
                     problems.add(
                             "--auto-compaction-mode=quota takes no --auto-compaction-retention, found " + retention);
                 }
-                return new NearQuota();
+                yield new NearQuota();
             }
             default -> {
                 problems.add(
                         "unknown auto-compaction-mode \"%s\"; expected periodic, revision or quota".formatted(mode));
-                return new Off();
+                yield new Off();
             }
-        }
+        };
     }
 }

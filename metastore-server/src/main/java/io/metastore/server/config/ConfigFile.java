@@ -275,16 +275,15 @@ final class ConfigFile {
         if (list || (value instanceof List && (kind == FlagKind.URLS || key.equals(Flag.STANDBY_OF.flagName())))) {
             return listAsText(key, value);
         }
-        Optional<String> text =
-                switch (kind) {
-                    case TEXT, LIST, URLS, GATES, CLUSTER_STATE, FALLBACK ->
-                        value instanceof String || (value instanceof YamlFile.Literal literal && literal.isAlsoString())
-                                ? Optional.of(value.toString())
-                                : mismatch(key, "a quoted string such as \"1\"", value);
-                    case BOOL -> asBoolean(value).map(String::valueOf).or(() -> mismatch(key, "true or false", value));
-                    case INT, UINT -> integerAsText(key, value);
-                    case DURATION -> durationAsText(key, value);
-                };
+        Optional<String> text = switch (kind) {
+            case TEXT, LIST, URLS, GATES, CLUSTER_STATE, FALLBACK ->
+                value instanceof String || (value instanceof YamlFile.Literal literal && literal.isAlsoString())
+                        ? Optional.of(value.toString())
+                        : mismatch(key, "a quoted string such as \"1\"", value);
+            case BOOL -> asBoolean(value).map(String::valueOf).or(() -> mismatch(key, "true or false", value));
+            case INT, UINT -> integerAsText(key, value);
+            case DURATION -> durationAsText(key, value);
+        };
         Optional<String> problem =
                 text.filter(given -> !given.isEmpty()).flatMap(given -> kind.problemWith(key, given));
         problem.ifPresent(wrong -> problems.add("%s: invalid value \"%s\": %s".formatted(key, value, wrong)));

@@ -69,7 +69,7 @@ public final class ConnectionOptions {
         }
     }
 
-    @SuppressWarnings("SystemConsoleNull") // JDK 17 lacks isTerminal; on 22 to 24 the password may come from a pipe
+    @SuppressWarnings("SystemConsoleNull") // JDK 25 has no console without a terminal
     private static String askForPassword(ParseResult flags) {
         Console terminal = System.console();
         char[] typed = terminal == null ? null : terminal.readPassword("Password: ");

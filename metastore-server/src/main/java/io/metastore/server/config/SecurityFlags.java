@@ -73,7 +73,8 @@ final class SecurityFlags {
     }
 
     private static void refuse(TypedOptions typed, List<Flag> flags, String reason) {
-        flags.stream().filter(typed.options()::differsFromDefault).forEach(flag -> typed.problems()
-                .add("--" + flag.flagName() + " " + reason));
+        flags.stream()
+                .filter(typed.options()::differsFromDefault)
+                .forEach(flag -> typed.problems().add("--" + flag.flagName() + " " + reason));
     }
 }

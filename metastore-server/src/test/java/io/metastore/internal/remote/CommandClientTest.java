@@ -81,9 +81,9 @@ class CommandClientTest {
             };
             Invoker invoker = new Invoker(() -> shared, timer, null, Duration.ofMillis(100));
 
-            assertThatThrownBy(
-                            () -> BlockingCall.invokeLong(invoker, (route, channel) -> KVGrpc.newBlockingStub(channel)
-                                    .put(PUT)))
+            assertThatThrownBy(() -> BlockingCall.invokeLong(
+                            invoker,
+                            (route, channel) -> KVGrpc.newBlockingStub(channel).put(PUT)))
                     .hasMessage("no response within 100 ms");
         }
     }

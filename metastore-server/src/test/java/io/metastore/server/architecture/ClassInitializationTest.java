@@ -57,10 +57,11 @@ class ClassInitializationTest {
             if (code instanceof JavaConstructor || code.getModifiers().contains(STATIC)) {
                 needed.add(code.getOwner());
             }
-            code.getFieldAccesses().forEach(access -> access.getTarget()
-                    .resolveMember()
-                    .filter(field -> field.getModifiers().contains(STATIC))
-                    .ifPresent(field -> needed.add(field.getOwner())));
+            code.getFieldAccesses()
+                    .forEach(access -> access.getTarget()
+                            .resolveMember()
+                            .filter(field -> field.getModifiers().contains(STATIC))
+                            .ifPresent(field -> needed.add(field.getOwner())));
         }
         // No other thread can enter the cycle through an anonymous class.
         needed.removeIf(other -> other.equals(type) || other.isAnonymousClass() || !isOurs(other));

@@ -24,9 +24,10 @@ class PackageSizeTest {
                             file -> file.toString().endsWith(".java") && !file.endsWith("package-info.java"))
                     .collect(groupingBy(Path::getParent, counting()));
 
-            assertThat(sizes).isNotEmpty().allSatisfy((directory, classes) -> assertThat(classes)
-                    .as("classes in %s", directory)
-                    .isLessThanOrEqualTo(MAX_CLASSES));
+            assertThat(sizes)
+                    .isNotEmpty()
+                    .allSatisfy((directory, classes) ->
+                            assertThat(classes).as("classes in %s", directory).isLessThanOrEqualTo(MAX_CLASSES));
         }
     }
 }

@@ -176,12 +176,11 @@ class ArgumentsTest {
     }
 
     private static String setToSomethingElse(Flag flag) {
-        String other =
-                switch (flag.kind()) {
-                    case BOOL -> flag.defaultValue().equals("true") ? "false" : "true";
-                    case DURATION -> "77s";
-                    default -> "7";
-                };
+        String other = switch (flag.kind()) {
+            case BOOL -> flag.defaultValue().equals("true") ? "false" : "true";
+            case DURATION -> "77s";
+            default -> "7";
+        };
         return "--" + flag.flagName() + "=" + other;
     }
 

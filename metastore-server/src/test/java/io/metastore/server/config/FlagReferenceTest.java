@@ -40,12 +40,11 @@ class FlagReferenceTest {
     }
 
     private static String row(String name, String defaultValue, String description, FlagEffect effect) {
-        String text =
-                switch (effect.kind()) {
-                    case SERVED -> GeneratedPage.escape(description);
-                    case NONE -> "**Ignored:** " + GeneratedPage.escape(effect.why()) + ".";
-                    case REFUSED -> "**Unsupported:** " + GeneratedPage.escape(effect.why()) + ".";
-                };
+        String text = switch (effect.kind()) {
+            case SERVED -> GeneratedPage.escape(description);
+            case NONE -> "**Ignored:** " + GeneratedPage.escape(effect.why()) + ".";
+            case REFUSED -> "**Unsupported:** " + GeneratedPage.escape(effect.why()) + ".";
+        };
         return "| %s | %s | %s |\n".formatted(name, defaultValue.isEmpty() ? "" : "`" + defaultValue + "`", text);
     }
 }

@@ -35,9 +35,10 @@ class CitedNamesTest {
 
     @Test
     void citedClassesAndPackagesExist() {
-        assertThat(Page.current().stream().flatMap(page -> page.inlineCode()
-                        .filter(CitedNamesTest::isMissing)
-                        .map(name -> page + ": " + name)))
+        assertThat(Page.current().stream()
+                        .flatMap(page -> page.inlineCode()
+                                .filter(CitedNamesTest::isMissing)
+                                .map(name -> page + ": " + name)))
                 .isEmpty();
     }
 
@@ -106,9 +107,11 @@ class CitedNamesTest {
         Map<String, List<String>> declared = new TreeMap<>();
         Stream.concat(Repository.sources("src", ".java"), Repository.sources("src", ".proto"))
                 .map(Repository::read)
-                .forEach(text -> DECLARATION.matcher(text).results().forEach(name -> declared.computeIfAbsent(
-                                name.group(1), unused -> new ArrayList<>())
-                        .add(text)));
+                .forEach(text -> DECLARATION
+                        .matcher(text)
+                        .results()
+                        .forEach(name -> declared.computeIfAbsent(name.group(1), unused -> new ArrayList<>())
+                                .add(text)));
         return declared;
     }
 }

@@ -112,13 +112,12 @@ final class CommandChecker {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(text, true, UTF_8);
         List<String> arguments = List.of(subcommand, "--help");
-        int exitCode =
-                switch (group) {
-                    case SnapshotCommand.NAME -> SnapshotCommand.run(arguments, out, out);
-                    case BackupCommand.NAME -> BackupCommand.run(arguments, out, out);
-                    case StandbyCommand.NAME -> StandbyCommand.run(arguments, out, out);
-                    default -> StatsCommand.run(arguments, out, out);
-                };
+        int exitCode = switch (group) {
+            case SnapshotCommand.NAME -> SnapshotCommand.run(arguments, out, out);
+            case BackupCommand.NAME -> BackupCommand.run(arguments, out, out);
+            case StandbyCommand.NAME -> StandbyCommand.run(arguments, out, out);
+            default -> StatsCommand.run(arguments, out, out);
+        };
         return exitCode == 0 ? text.toString(UTF_8) : "";
     }
 

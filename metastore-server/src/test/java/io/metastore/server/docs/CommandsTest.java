@@ -17,9 +17,10 @@ class CommandsTest {
 
     @Test
     void documentedCommandsAreValid() {
-        assertThat(Page.current().stream().flatMap(page -> Stream.concat(page.blocks("sh"), page.inlineCode())
-                        .flatMap(CHECKER::invalidCommands)
-                        .map(command -> page + ": " + command)))
+        assertThat(Page.current().stream()
+                        .flatMap(page -> Stream.concat(page.blocks("sh"), page.inlineCode())
+                                .flatMap(CHECKER::invalidCommands)
+                                .map(command -> page + ": " + command)))
                 .isEmpty();
     }
 

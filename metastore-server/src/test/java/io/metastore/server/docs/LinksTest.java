@@ -30,12 +30,14 @@ class LinksTest {
                 .map(text -> new Page(runbook.file(), text))
                 .toList();
 
-        assertThat(Stream.of(rules).skip(1)).isNotEmpty().allSatisfy(rule -> assertThat(sections)
-                .filteredOn(section -> section.anchors().stream()
-                        .anyMatch(anchor -> rule.contains("runbook_url: " + runbook + "#" + anchor + "\n")))
-                .singleElement()
-                .satisfies(section -> assertThat(section.text())
-                        .containsPattern("\\b" + rule.substring(0, rule.indexOf('\n')) + "\\b")));
+        assertThat(Stream.of(rules).skip(1))
+                .isNotEmpty()
+                .allSatisfy(rule -> assertThat(sections)
+                        .filteredOn(section -> section.anchors().stream()
+                                .anyMatch(anchor -> rule.contains("runbook_url: " + runbook + "#" + anchor + "\n")))
+                        .singleElement()
+                        .satisfies(section -> assertThat(section.text())
+                                .containsPattern("\\b" + rule.substring(0, rule.indexOf('\n')) + "\\b")));
     }
 
     @Test

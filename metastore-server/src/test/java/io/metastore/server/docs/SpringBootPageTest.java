@@ -44,10 +44,13 @@ class SpringBootPageTest {
                 .map(name -> name.group(1).replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT))
                 .toList();
 
-        assertThat(page.text().lines().filter(line -> line.startsWith("| `")).flatMap(row -> Pattern.compile("`(.+?)`")
-                        .matcher(row.substring(0, row.indexOf(" | ")))
-                        .results()
-                        .map(name -> name.group(1))))
+        assertThat(page.text()
+                        .lines()
+                        .filter(line -> line.startsWith("| `"))
+                        .flatMap(row -> Pattern.compile("`(.+?)`")
+                                .matcher(row.substring(0, row.indexOf(" | ")))
+                                .results()
+                                .map(name -> name.group(1))))
                 .containsExactlyInAnyOrderElementsOf(declared);
     }
 }

@@ -56,17 +56,16 @@ class ReleasedInterfacesTest {
             PrintStream out = new PrintStream(help, true, UTF_8);
             List<String> line = List.of(words.get(1), "--help");
 
-            int exitCode =
-                    switch (words.get(0)) {
-                        case SnapshotCommand.NAME -> SnapshotCommand.run(line, out, out);
-                        case StatsCommand.NAME -> StatsCommand.run(line, out, out);
-                        case BackupCommand.NAME -> BackupCommand.run(line, out, out);
-                        case StandbyCommand.NAME -> StandbyCommand.run(line, out, out);
-                        default -> {
-                            assertThat(OfflineCommand.NAMES).contains(words.get(0));
-                            yield OfflineCommand.run(List.of(words.get(0), "--help"), out, out);
-                        }
-                    };
+            int exitCode = switch (words.get(0)) {
+                case SnapshotCommand.NAME -> SnapshotCommand.run(line, out, out);
+                case StatsCommand.NAME -> StatsCommand.run(line, out, out);
+                case BackupCommand.NAME -> BackupCommand.run(line, out, out);
+                case StandbyCommand.NAME -> StandbyCommand.run(line, out, out);
+                default -> {
+                    assertThat(OfflineCommand.NAMES).contains(words.get(0));
+                    yield OfflineCommand.run(List.of(words.get(0), "--help"), out, out);
+                }
+            };
 
             assertThat(exitCode).as("%s", words).isZero();
             assertThat(help.toString(UTF_8).split("[^\\w-]+")).containsAll(words);

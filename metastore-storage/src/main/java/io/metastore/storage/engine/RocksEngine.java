@@ -123,9 +123,12 @@ public final class RocksEngine implements KvEngine {
         try (Cursor cached = cursor(bucket, from, to)) {
             cached.next(); // Caches the index blocks, as in getAll.
         }
-        return open(bucket, from, to, false, () -> new ReadOptions()
-                .setFillCache(false)
-                .setReadaheadSize(RocksSnapshot.READAHEAD_BYTES));
+        return open(
+                bucket,
+                from,
+                to,
+                false,
+                () -> new ReadOptions().setFillCache(false).setReadaheadSize(RocksSnapshot.READAHEAD_BYTES));
     }
 
     @Override

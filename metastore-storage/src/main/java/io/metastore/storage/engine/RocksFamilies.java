@@ -70,12 +70,11 @@ final class RocksFamilies {
         descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, plain));
         for (int id = 1; id <= Bucket.maxId(); id++) {
             Bucket bucket = Bucket.ofId(id);
-            ColumnFamilyOptions options =
-                    switch (bucket) {
-                        case KV -> keys;
-                        case REV -> history;
-                        case META, LEASE, LEASE_KEY, AUTH, MEMBER, ALARM, COUNT -> plain;
-                    };
+            ColumnFamilyOptions options = switch (bucket) {
+                case KV -> keys;
+                case REV -> history;
+                case META, LEASE, LEASE_KEY, AUTH, MEMBER, ALARM, COUNT -> plain;
+            };
             byte[] name = bucket.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
             descriptors.add(new ColumnFamilyDescriptor(name, options));
         }

@@ -172,7 +172,7 @@ public final class HistoryImport implements AutoCloseable {
         long inBlock = 0;
         try (Cursor rows = engine.bulkCursor(Bucket.KV, null, null)) {
             while (rows.next()) {
-                var unused = rows.peekValue(scratch);
+                var _ = rows.peekValue(scratch);
                 if (RecordHeader.kindOf(scratch[0]) == RecordHeader.Kind.TOMBSTONE) {
                     continue;
                 }

@@ -167,8 +167,10 @@ public final class MvccStore implements AutoCloseable {
      * Counts the range's live keys at a revision (0 or less means the current one).
      */
     public long count(KeyRange range, long revision) {
-        return ReadTxn.run(state, txn -> PublishedView.at(txn, revision <= 0 ? txn.revision() : revision)
-                .count(range));
+        return ReadTxn.run(
+                state,
+                txn -> PublishedView.at(txn, revision <= 0 ? txn.revision() : revision)
+                        .count(range));
     }
 
     /**

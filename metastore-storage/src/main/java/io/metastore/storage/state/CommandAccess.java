@@ -172,14 +172,13 @@ public final class CommandAccess {
 
     private @Nullable EtcdError refusal(List<RequestOp> operations) {
         for (RequestOp operation : operations) {
-            EtcdError refusal =
-                    switch (operation.getRequestCase()) {
-                        case REQUEST_RANGE -> refusal(operation.getRequestRange());
-                        case REQUEST_PUT -> refusal(operation.getRequestPut());
-                        case REQUEST_DELETE_RANGE -> refusal(operation.getRequestDeleteRange());
-                        case REQUEST_TXN -> refusal(operation.getRequestTxn());
-                        case REQUEST_NOT_SET -> null;
-                    };
+            EtcdError refusal = switch (operation.getRequestCase()) {
+                case REQUEST_RANGE -> refusal(operation.getRequestRange());
+                case REQUEST_PUT -> refusal(operation.getRequestPut());
+                case REQUEST_DELETE_RANGE -> refusal(operation.getRequestDeleteRange());
+                case REQUEST_TXN -> refusal(operation.getRequestTxn());
+                case REQUEST_NOT_SET -> null;
+            };
             if (refusal != null) {
                 return refusal;
             }

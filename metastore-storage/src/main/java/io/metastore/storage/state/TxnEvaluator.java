@@ -33,15 +33,14 @@ final class TxnEvaluator {
     private static Optional<EtcdError> refusal(Branch branch, StateTxn state) {
         Iterator<Branch> nested = branch.nested().iterator();
         for (RequestOp op : branch.ops()) {
-            Optional<EtcdError> refusal =
-                    switch (op.getRequestCase()) {
-                        case REQUEST_RANGE ->
-                            refusal(op.getRequestRange(), state.keys().revision(), state.compactedRevision())
-                                    .or(() -> state.refusalOfSkipped(op.getRequestRange()));
-                        case REQUEST_PUT -> state.refusal(op.getRequestPut());
-                        case REQUEST_TXN -> refusal(nested.next(), state);
-                        case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> Optional.empty();
-                    };
+            Optional<EtcdError> refusal = switch (op.getRequestCase()) {
+                case REQUEST_RANGE ->
+                    refusal(op.getRequestRange(), state.keys().revision(), state.compactedRevision())
+                            .or(() -> state.refusalOfSkipped(op.getRequestRange()));
+                case REQUEST_PUT -> state.refusal(op.getRequestPut());
+                case REQUEST_TXN -> refusal(nested.next(), state);
+                case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> Optional.empty();
+            };
             if (refusal.isPresent()) {
                 return refusal;
             }

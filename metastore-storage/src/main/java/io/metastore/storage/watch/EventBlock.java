@@ -74,10 +74,7 @@ final class EventBlock {
             boolean live) {
         return new Iterator<>() {
             private int start;
-            /**
-             * Events from {@code start} on that were already encoded to find the end of the
-             * previous block.
-             */
+            // Events from start on that were already encoded to find the end of the previous block.
             private final List<byte[]> encoded = new ArrayList<>(1);
 
             @Override

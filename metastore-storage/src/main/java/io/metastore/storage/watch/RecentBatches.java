@@ -86,7 +86,7 @@ final class RecentBatches {
         }
         lastFilter = filter;
         lastFrom = fromRevision;
-        lastFound = found;
-        return found;
+        lastFound = List.copyOf(found);
+        return lastFound;
     }
 }

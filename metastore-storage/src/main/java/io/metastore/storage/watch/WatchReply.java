@@ -187,7 +187,7 @@ public final class WatchReply implements ResponseBody {
      */
     public void forEachResponse(Predicate<WatchReply> action) {
         if (block == null || watcher == null || block.responseEnd(firstEvent) >= endEvent) {
-            var unused = action.test(this);
+            var _ = action.test(this);
             return;
         }
         for (int start = firstEvent; start < endEvent; ) {
@@ -323,6 +323,6 @@ public final class WatchReply implements ResponseBody {
             size += bytes;
         }
         pieces.add(new WatchReply(headerRevision, watcher, block, start, endEvent, fragment));
-        return pieces;
+        return List.copyOf(pieces);
     }
 }

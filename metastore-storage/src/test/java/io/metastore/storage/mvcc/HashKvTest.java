@@ -178,7 +178,8 @@ class HashKvTest {
 
     private void assertRefused(long revision, EtcdError error) {
         assertThatThrownBy(() -> store.hash(revision))
-                .isInstanceOfSatisfying(EtcdException.class, refused -> assertThat(refused.error())
-                        .isEqualTo(error));
+                .isInstanceOfSatisfying(
+                        EtcdException.class,
+                        refused -> assertThat(refused.error()).isEqualTo(error));
     }
 }

@@ -163,12 +163,11 @@ class InterruptedReadsTest {
         private void range() {
             long revision = random.nextBoolean() ? 0 : recentRevision();
             Key key = Key.of(name());
-            KeyRange range =
-                    switch (random.nextInt(3)) {
-                        case 0 -> KeyRange.ofKey(key);
-                        case 1 -> KeyRange.ofPrefix(key);
-                        default -> KeyRange.ALL;
-                    };
+            KeyRange range = switch (random.nextInt(3)) {
+                case 0 -> KeyRange.ofKey(key);
+                case 1 -> KeyRange.ofPrefix(key);
+                default -> KeyRange.ALL;
+            };
             SortOrder order = random.nextBoolean() ? SortOrder.NONE : SortOrder.DESCEND;
             int limit = 1 + random.nextInt(40);
             RangeQuery query = new RangeQuery(range, revision, limit, order, SortTarget.KEY, false, false, 0, 0, 0, 0);

@@ -137,8 +137,9 @@ class KeyBrowserTest {
         long deletion = store.delete("deleted");
         store.put("live", "v");
 
-        assertThat(Stream.of("deleted", "live", "absent").map(Key::of).map(key -> new KeyBrowser(store.mvcc)
-                        .deletionRevision(key, 0)))
+        assertThat(Stream.of("deleted", "live", "absent")
+                        .map(Key::of)
+                        .map(key -> new KeyBrowser(store.mvcc).deletionRevision(key, 0)))
                 .containsExactly(deletion, 0L, 0L);
     }
 

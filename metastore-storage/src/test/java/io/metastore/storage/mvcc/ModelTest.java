@@ -75,12 +75,11 @@ class ModelTest {
 
     /** Varies the cache size (none, tiny or ample) and whether larger values are stored only in history. */
     private static MvccConfig config(long seed) {
-        MvccConfig config =
-                switch (Math.floorMod(seed, 3)) {
-                    case 0 -> TINY_CACHE;
-                    case 1 -> NO_CACHE;
-                    default -> StoreFixture.CONFIG;
-                };
+        MvccConfig config = switch (Math.floorMod(seed, 3)) {
+            case 0 -> TINY_CACHE;
+            case 1 -> NO_CACHE;
+            default -> StoreFixture.CONFIG;
+        };
         return seed % 2 == 0 ? config.withMaxWholeBytes(20) : config;
     }
 

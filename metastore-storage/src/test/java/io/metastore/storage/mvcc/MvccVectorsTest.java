@@ -85,8 +85,9 @@ class MvccVectorsTest {
                     .isInstanceOfSatisfying(
                             EtcdException.class, e -> assertThat(e.error()).isEqualTo(EtcdError.FUTURE_REVISION));
             assertThatThrownBy(() -> store.changes(3, 6))
-                    .isInstanceOfSatisfying(CompactedException.class, e -> assertThat(e.compactRevision())
-                            .isEqualTo(4));
+                    .isInstanceOfSatisfying(
+                            CompactedException.class,
+                            e -> assertThat(e.compactRevision()).isEqualTo(4));
             List<Change> changes = store.changes(4, 6);
             assertThat(changes.stream().map(MvccVectorsTest::show))
                     .containsExactly("4.0 a deleted", "5.0 a", "6.0 b", "6.1 c", "6.2 a deleted");
@@ -233,7 +234,8 @@ class MvccVectorsTest {
 
     private void assertRefused(long revision, EtcdError error) {
         assertThatThrownBy(() -> store.get("a", revision))
-                .isInstanceOfSatisfying(EtcdException.class, refused -> assertThat(refused.error())
-                        .isEqualTo(error));
+                .isInstanceOfSatisfying(
+                        EtcdException.class,
+                        refused -> assertThat(refused.error()).isEqualTo(error));
     }
 }

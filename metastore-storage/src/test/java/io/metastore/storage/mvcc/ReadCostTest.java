@@ -51,9 +51,9 @@ class ReadCostTest {
             Map.entry("old revision", store -> store.range(all().setRevision(store.old), LIVE)),
             Map.entry(
                     "compare",
-                    store -> store.fixture.apply(
-                            txn -> assertThat(txn.forEachMetadata(RANGE, head -> head.version() > 0))
-                                    .isTrue())),
+                    store -> store.fixture.apply(txn -> assertThat(
+                                    txn.forEachMetadata(RANGE, head -> head.version() > 0))
+                            .isTrue())),
             Map.entry(
                     "read in a write",
                     store -> store.fixture.apply(txn ->
@@ -243,14 +243,13 @@ class ReadCostTest {
             fixture = new StoreFixture(engine);
             List<String> toDelete = new ArrayList<>();
             for (int i = 0; i < amount; i++) {
-                String key =
-                        switch (garbage) {
-                            case DELETED_BEFORE, DELETED_ONE_BY_ONE, COMPACTED -> "a/" + (100_000 + i);
-                            case DELETED_AFTER -> "a/z" + (100_000 + i);
-                            case DELETED_BETWEEN -> live(i) + "/" + i;
-                            case OVERWRITTEN -> live(i);
-                            case OTHER_PREFIX -> "b/" + i;
-                        };
+                String key = switch (garbage) {
+                    case DELETED_BEFORE, DELETED_ONE_BY_ONE, COMPACTED -> "a/" + (100_000 + i);
+                    case DELETED_AFTER -> "a/z" + (100_000 + i);
+                    case DELETED_BETWEEN -> live(i) + "/" + i;
+                    case OVERWRITTEN -> live(i);
+                    case OTHER_PREFIX -> "b/" + i;
+                };
                 fixture.put(key, "");
                 if (garbage == Garbage.DELETED_ONE_BY_ONE) {
                     fixture.delete(key);

@@ -175,8 +175,9 @@ class StagedBatchTest {
         store.apply(txn -> {
             putAll(txn, "a");
             // Some deleted rows do not exist.
-            keys.stream().filter(key -> key.length() > 3).forEach(key -> txn.batch()
-                    .put(Bucket.LEASE_KEY, key.bytes(), key.bytes()));
+            keys.stream()
+                    .filter(key -> key.length() > 3)
+                    .forEach(key -> txn.batch().put(Bucket.LEASE_KEY, key.bytes(), key.bytes()));
         });
         store.reopen(StoreFixture.CONFIG.withCache(0, 0));
         List<String> rows = rows(engine);
@@ -185,8 +186,9 @@ class StagedBatchTest {
         WriteTxn txn = store.mvcc.writer();
         txn.limitChunks(100_000);
 
-        txn.deleteKeys(keys.iterator(), head -> txn.batch()
-                .delete(Bucket.LEASE_KEY, head.key().bytes()));
+        txn.deleteKeys(
+                keys.iterator(),
+                head -> txn.batch().delete(Bucket.LEASE_KEY, head.key().bytes()));
 
         assertThat(lookups).hasValueLessThan(KEYS / 10);
         assertThat(rows(engine)).isNotEqualTo(rows);

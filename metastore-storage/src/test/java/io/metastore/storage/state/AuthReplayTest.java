@@ -115,12 +115,11 @@ class AuthReplayTest {
 
     private Command command() {
         Caller caller = new Caller(random.nextInt(3) > 0 ? "root" : pick(USERS), 1 + random.nextInt(60));
-        Command plainCommand =
-                switch (random.nextInt(6)) {
-                    case 0 -> Commands.put("k" + random.nextInt(4) + "=1");
-                    case 1 -> new Command.LogIn(pick(USERS), "token");
-                    default -> new Command.ChangeAuth(AuthChanges.of(change()));
-                };
+        Command plainCommand = switch (random.nextInt(6)) {
+            case 0 -> Commands.put("k" + random.nextInt(4) + "=1");
+            case 1 -> new Command.LogIn(pick(USERS), "token");
+            default -> new Command.ChangeAuth(AuthChanges.of(change()));
+        };
         return plainCommand instanceof Command.LogIn || random.nextInt(4) == 0
                 ? plainCommand
                 : new Command.Asked(caller, plainCommand);

@@ -172,8 +172,10 @@ class BackupRestoreTest {
     /** A restored lease has its full TTL. */
     private static void clearCheckpoints(Machine machine) {
         LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
-        machine.state.leases().all().forEach(lease -> request.addCheckpointsBuilder()
-                .setID(lease.id()));
+        machine.state
+                .leases()
+                .all()
+                .forEach(lease -> request.addCheckpointsBuilder().setID(lease.id()));
         machine.apply(new Command.LeaseCheckpoint(request.build()));
     }
 

@@ -265,16 +265,14 @@ final class ModelState {
     }
 
     private static boolean holds(Compare compare, KeyValue kv) {
-        int order =
-                switch (compare.getTarget()) {
-                    case VERSION -> Long.compare(kv.getVersion(), compare.getVersion());
-                    case CREATE -> Long.compare(kv.getCreateRevision(), compare.getCreateRevision());
-                    case MOD -> Long.compare(kv.getModRevision(), compare.getModRevision());
-                    case LEASE -> Long.compare(kv.getLease(), compare.getLease());
-                    case VALUE ->
-                        ByteString.unsignedLexicographicalComparator().compare(kv.getValue(), compare.getValue());
-                    case UNRECOGNIZED -> 0;
-                };
+        int order = switch (compare.getTarget()) {
+            case VERSION -> Long.compare(kv.getVersion(), compare.getVersion());
+            case CREATE -> Long.compare(kv.getCreateRevision(), compare.getCreateRevision());
+            case MOD -> Long.compare(kv.getModRevision(), compare.getModRevision());
+            case LEASE -> Long.compare(kv.getLease(), compare.getLease());
+            case VALUE -> ByteString.unsignedLexicographicalComparator().compare(kv.getValue(), compare.getValue());
+            case UNRECOGNIZED -> 0;
+        };
         return switch (compare.getResult()) {
             case EQUAL -> order == 0;
             case NOT_EQUAL -> order != 0;

@@ -93,12 +93,11 @@ final class RandomCommands {
 
     /** Deactivates alarms more often than it activates them, so that alarms reject few commands. */
     private Command alarm() {
-        AlarmAction action =
-                switch (random.nextInt(8)) {
-                    case 0 -> AlarmAction.ACTIVATE;
-                    case 1 -> AlarmAction.GET;
-                    default -> AlarmAction.DEACTIVATE;
-                };
+        AlarmAction action = switch (random.nextInt(8)) {
+            case 0 -> AlarmAction.ACTIVATE;
+            case 1 -> AlarmAction.GET;
+            default -> AlarmAction.DEACTIVATE;
+        };
         return Commands.alarm(action, 1, AlarmType.forNumber(random.nextInt(3)));
     }
 

@@ -183,8 +183,10 @@ class TxnChecksTest {
         if (expected == null) {
             assertThatCode(check).doesNotThrowAnyException();
         } else {
-            assertThatThrownBy(check).isInstanceOfSatisfying(EtcdException.class, refusal -> assertThat(refusal.error())
-                    .isEqualTo(expected));
+            assertThatThrownBy(check)
+                    .isInstanceOfSatisfying(
+                            EtcdException.class,
+                            refusal -> assertThat(refusal.error()).isEqualTo(expected));
         }
     }
 }

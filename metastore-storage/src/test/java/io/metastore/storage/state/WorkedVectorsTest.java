@@ -135,8 +135,10 @@ class WorkedVectorsTest {
     }
 
     private static void assertRefused(EtcdError error, org.assertj.core.api.ThrowableAssert.ThrowingCallable call) {
-        assertThatThrownBy(call).isInstanceOfSatisfying(EtcdException.class, refusal -> assertThat(refusal.error())
-                .isEqualTo(error));
+        assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        EtcdException.class,
+                        refusal -> assertThat(refusal.error()).isEqualTo(error));
     }
 
     static ResponseHeader at(long revision) {

@@ -42,8 +42,9 @@ class CatchUpByKeyTest {
 
             hub.assertHealthy();
             assertThat(revisionsOf(client, 1)).isEqualTo(revisions);
-            assertThat(client.eventsOf(1).stream().skip(1).map(event -> event.getPrevKv()
-                            .getModRevision()))
+            assertThat(client.eventsOf(1).stream()
+                            .skip(1)
+                            .map(event -> event.getPrevKv().getModRevision()))
                     .containsExactlyElementsOf(revisions.subList(0, EVENTS));
             assertThat(revisionsOf(client, 2)).isEqualTo(revisions.subList(41, EVENTS + 1));
             assertThat(revisionsOf(client, 3)).isEqualTo(revisions);

@@ -197,13 +197,12 @@ final class RandomHub {
             request.addFilters(random.nextBoolean() ? FilterType.NOPUT : FilterType.NODELETE);
         }
         long current = history.currentRevision();
-        long start =
-                switch (random.nextInt(4)) {
-                    case 0 -> 1 + random.nextLong(current);
-                    case 1 -> current + 1 + random.nextInt(8);
-                    case 2 -> Math.max(1, current - random.nextInt(3));
-                    default -> 0;
-                };
+        long start = switch (random.nextInt(4)) {
+            case 0 -> 1 + random.nextLong(current);
+            case 1 -> current + 1 + random.nextInt(8);
+            case 2 -> Math.max(1, current - random.nextInt(3));
+            default -> 0;
+        };
         request.setStartRevision(start);
         client.wire.create(request);
         WatchCreateRequest remembered =

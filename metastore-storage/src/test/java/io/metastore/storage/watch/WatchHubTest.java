@@ -310,8 +310,9 @@ class WatchHubTest {
         List<WatchResponse> parts = client.newResponses().stream()
                 .filter(response -> response.getEventsCount() > 0)
                 .toList();
-        assertThat(parts).hasSize(3).allSatisfy(part -> assertThat(part.getEventsCount())
-                .isLessThanOrEqualTo(2000));
+        assertThat(parts)
+                .hasSize(3)
+                .allSatisfy(part -> assertThat(part.getEventsCount()).isLessThanOrEqualTo(2000));
         assertThat(parts.get(0).getHeader().getRevision()).isEqualTo(1001);
         assertThat(parts.get(2).getHeader().getRevision()).isEqualTo(2502);
     }

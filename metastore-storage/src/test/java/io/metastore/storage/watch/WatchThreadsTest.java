@@ -86,9 +86,11 @@ class WatchThreadsTest {
                     .boxed()
                     .toList();
             eventually(() -> on(client, () -> client.eventsOf(0).size()) >= expected.size());
-            List<Long> revisions = on(client, () -> client.eventsOf(0).stream()
-                    .map(event -> event.getKv().getModRevision())
-                    .toList());
+            List<Long> revisions = on(
+                    client,
+                    () -> client.eventsOf(0).stream()
+                            .map(event -> event.getKv().getModRevision())
+                            .toList());
             assertThat(revisions).isEqualTo(expected);
         }
         store.assertHealthy();

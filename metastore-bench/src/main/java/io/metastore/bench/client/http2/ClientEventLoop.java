@@ -39,7 +39,7 @@ public final class ClientEventLoop implements AutoCloseable {
     public Http2Connection connect(Endpoint endpoint) {
         Http2Connection connection = new Http2Connection(endpoint.toString(), WINDOW_BYTES);
         CompletableFuture<Http2Connection> ready = connection.ready();
-        var unused = new Bootstrap()
+        var _ = new Bootstrap()
                 .group(loop)
                 .channel(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
                 .option(ChannelOption.TCP_NODELAY, true)
@@ -65,7 +65,7 @@ public final class ClientEventLoop implements AutoCloseable {
 
     /** Runs the task on the event loop after a delay. */
     public void schedule(Runnable task, long delayNanos) {
-        var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        var _ = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -91,6 +91,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends a message on a call started with {@link #open}. */
+    @SuppressWarnings("ReferenceEquality")
     public void send(GrpcStream stream, MessageEncoder message) {
         if (streams.get(stream.id) == stream) {
             sends.send(stream, message, false);
@@ -98,6 +99,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
     }
 
     /** Cancels the call without a callback. */
+    @SuppressWarnings("ReferenceEquality")
     public void cancel(GrpcStream stream) {
         if (streams.remove(stream.id) == stream) {
             sends.forget(stream);
@@ -111,14 +113,14 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
             ByteBuf buffer = ctx.alloc().directBuffer(out.size());
             buffer.writeBytes(out.array(), 0, out.size());
             out.clear();
-            var unused = ctx.writeAndFlush(buffer, ctx.voidPromise());
+            var _ = ctx.writeAndFlush(buffer, ctx.voidPromise());
         }
     }
 
     public void close() {
         ChannelHandlerContext ctx = context;
         if (ctx != null) {
-            var unused = ctx.close();
+            var _ = ctx.close();
         }
     }
 
@@ -152,7 +154,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         markLost(cause instanceof Http2Exception ? "protocol error: " + cause.getMessage() : cause.toString());
-        var unused = ctx.close();
+        var _ = ctx.close();
     }
 
     private void markLost(String reason) {

@@ -86,6 +86,7 @@ final class SendQueue {
     }
 
     /** Drops the queued messages of a closed stream. */
+    @SuppressWarnings("ReferenceEquality")
     void forget(GrpcStream stream) {
         if (!waiting.isEmpty()) {
             waiting.removeIf(w -> w.stream == stream);

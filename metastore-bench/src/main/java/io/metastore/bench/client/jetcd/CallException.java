@@ -13,6 +13,7 @@ final class CallException extends Exception {
         this.code = Status.fromThrowable(cause).getCode().name();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static String text(Status status, Throwable cause) {
         Throwable root = cause;
         while (root.getCause() != null) {

@@ -66,7 +66,7 @@ public final class JetcdClient implements EtcdClient {
 
     @Override
     public void schedule(Runnable task, long delayNanos) {
-        var unused = timer.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
+        var _ = timer.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override

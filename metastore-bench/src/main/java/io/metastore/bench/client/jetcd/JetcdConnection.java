@@ -59,37 +59,39 @@ final class JetcdConnection implements AutoCloseable {
 
     private Response execute(Request request, ResponseCheck check) throws CallException, InterruptedException {
         Response response = new Response();
-        if (request instanceof Request.Put put) {
-            response.revision = await(kv.put(bytes(put.key()), bytes(put.value()), option(put)))
-                    .getHeader()
-                    .getRevision();
-        } else if (request instanceof Request.Range range) {
-            merge(await(kv.get(bytes(range.key()), option(range))), check, response);
-        } else if (request instanceof Request.Txn txn) {
-            TxnResponse result = await(kv.txn()
-                    .If(txn.compares().stream().map(JetcdConnection::compare).toArray(Cmp[]::new))
-                    .Then(operations(txn.success()))
-                    .Else(operations(txn.failure()))
-                    .commit());
-            result.getGetResponses().forEach(range -> merge(range, check, response));
-            response.revision = result.getHeader().getRevision();
-            response.succeeded = result.isSucceeded();
-        } else if (request instanceof Request.Delete delete) {
-            response.count =
-                    await(kv.delete(bytes(delete.key()), option(delete))).getDeleted();
-        } else if (request instanceof Request.Compact compact) {
-            await(kv.compact(
-                    compact.revision(),
-                    CompactOption.builder()
-                            .withCompactPhysical(compact.physical())
-                            .build()));
-        } else if (request instanceof Request.Grant grant && grant.id() == 0) {
-            response.leaseId =
-                    await(client.getLeaseClient().grant(grant.ttlSeconds())).getID();
-        } else if (request instanceof Request.Revoke revoke) {
-            await(client.getLeaseClient().revoke(revoke.id()));
-        } else {
-            throw new UnsupportedOperationException("not supported through jetcd: " + request);
+        switch (request) {
+            case Request.Put put ->
+                response.revision = await(kv.put(bytes(put.key()), bytes(put.value()), option(put)))
+                        .getHeader()
+                        .getRevision();
+            case Request.Range range -> merge(await(kv.get(bytes(range.key()), option(range))), check, response);
+            case Request.Txn txn -> {
+                TxnResponse result = await(kv.txn()
+                        .If(txn.compares().stream()
+                                .map(JetcdConnection::compare)
+                                .toArray(Cmp[]::new))
+                        .Then(operations(txn.success()))
+                        .Else(operations(txn.failure()))
+                        .commit());
+                result.getGetResponses().forEach(range -> merge(range, check, response));
+                response.revision = result.getHeader().getRevision();
+                response.succeeded = result.isSucceeded();
+            }
+            case Request.Delete delete ->
+                response.count =
+                        await(kv.delete(bytes(delete.key()), option(delete))).getDeleted();
+            case Request.Compact compact ->
+                await(kv.compact(
+                        compact.revision(),
+                        CompactOption.builder()
+                                .withCompactPhysical(compact.physical())
+                                .build()));
+            case Request.Grant grant
+            when grant.id() == 0 ->
+                response.leaseId =
+                        await(client.getLeaseClient().grant(grant.ttlSeconds())).getID();
+            case Request.Revoke revoke -> await(client.getLeaseClient().revoke(revoke.id()));
+            default -> throw new UnsupportedOperationException("not supported through jetcd: " + request);
         }
         return response;
     }
@@ -160,14 +162,12 @@ final class JetcdConnection implements AutoCloseable {
     }
 
     private static Op operation(Request request) {
-        if (request instanceof Request.Put put) {
-            return Op.put(bytes(put.key()), bytes(put.value()), option(put));
-        } else if (request instanceof Request.Range range) {
-            return Op.get(bytes(range.key()), option(range));
-        } else if (request instanceof Request.Delete delete) {
-            return Op.delete(bytes(delete.key()), option(delete));
-        }
-        throw new IllegalArgumentException("not a transaction operation: " + request);
+        return switch (request) {
+            case Request.Put put -> Op.put(bytes(put.key()), bytes(put.value()), option(put));
+            case Request.Range range -> Op.get(bytes(range.key()), option(range));
+            case Request.Delete delete -> Op.delete(bytes(delete.key()), option(delete));
+            default -> throw new IllegalArgumentException("not a transaction operation: " + request);
+        };
     }
 
     private static ByteSequence bytes(byte[] source) {

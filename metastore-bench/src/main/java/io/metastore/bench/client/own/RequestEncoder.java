@@ -23,32 +23,30 @@ final class RequestEncoder {
     }
 
     static void encode(Request request, ByteSink out) {
-        if (request instanceof Request.Range range) {
-            range(range, out);
-        } else if (request instanceof Request.Put put) {
-            out.bytesField(1, put.key());
-            out.bytesField(2, put.value());
-            number(3, put.lease(), out);
-        } else if (request instanceof Request.Txn txn) {
-            txn.compares().forEach(compare -> compare(compare, out));
-            txn.success().forEach(operation -> operation(2, operation, out));
-            txn.failure().forEach(operation -> operation(3, operation, out));
-        } else if (request instanceof Request.Delete delete) {
-            keys(delete.key(), delete.end(), out);
-
-        } else if (request instanceof Request.Compact compact) {
-            number(1, compact.revision(), out);
-            number(2, compact.physical() ? 1 : 0, out);
-        } else if (request instanceof Request.Grant grant) {
-            number(1, grant.ttlSeconds(), out);
-            number(2, grant.id(), out);
-        } else if (request instanceof Request.Revoke revoke) {
-            number(1, revoke.id(), out);
-        } else if (request instanceof Request.KeepAlive keepAlive) {
-            number(1, keepAlive.id(), out);
-
-        } else {
-            out.put(((Request.Raw) request).message());
+        switch (request) {
+            case Request.Range range -> range(range, out);
+            case Request.Put put -> {
+                out.bytesField(1, put.key());
+                out.bytesField(2, put.value());
+                number(3, put.lease(), out);
+            }
+            case Request.Txn txn -> {
+                txn.compares().forEach(compare -> compare(compare, out));
+                txn.success().forEach(operation -> operation(2, operation, out));
+                txn.failure().forEach(operation -> operation(3, operation, out));
+            }
+            case Request.Delete delete -> keys(delete.key(), delete.end(), out);
+            case Request.Compact compact -> {
+                number(1, compact.revision(), out);
+                number(2, compact.physical() ? 1 : 0, out);
+            }
+            case Request.Grant grant -> {
+                number(1, grant.ttlSeconds(), out);
+                number(2, grant.id(), out);
+            }
+            case Request.Revoke revoke -> number(1, revoke.id(), out);
+            case Request.KeepAlive keepAlive -> number(1, keepAlive.id(), out);
+            default -> out.put(((Request.Raw) request).message());
         }
     }
 
@@ -75,13 +73,12 @@ final class RequestEncoder {
     }
 
     private static void operation(int branch, Request request, ByteSink out) {
-        int field =
-                switch (CallKind.of(request)) {
-                    case GET, RANGE -> 1;
-                    case PUT -> 2;
-                    case DELETE -> 3;
-                    default -> throw new IllegalArgumentException("not a transaction operation: " + request);
-                };
+        int field = switch (CallKind.of(request)) {
+            case GET, RANGE -> 1;
+            case PUT -> 2;
+            case DELETE -> 3;
+            default -> throw new IllegalArgumentException("not a transaction operation: " + request);
+        };
         int outer = out.beginMessage(branch);
         int inner = out.beginMessage(field);
         encode(request, out);

@@ -52,7 +52,7 @@ public final class JraftServices extends DefaultJRaftServiceFactory {
     public SnapshotStorage createSnapshotStorage(NodeOptions options) {
         RaftOptions raft = options.getRaftOptions();
         return new LocalSnapshotStorage(options.getSnapshotUri(), options.getSnapshotTempUri(), raft) {
-            /** The first reader loads the local state; later readers serve followers. */
+            // The first reader loads the local state; later readers serve followers.
             private boolean started;
 
             @Override
@@ -66,7 +66,7 @@ public final class JraftServices extends DefaultJRaftServiceFactory {
                 return snapshots.atStart(newest);
             }
 
-            /** jraft calls File.mkdirs, which hides the cause of a failure, such as a full disk. */
+            // jraft calls File.mkdirs, which hides the cause of a failure, such as a full disk.
             @Override
             public @Nullable SnapshotWriter create() {
                 SnapshotWriter writer = super.create();
@@ -79,7 +79,7 @@ public final class JraftServices extends DefaultJRaftServiceFactory {
                     return null;
                 }
                 return new LocalSnapshotWriter(writer.getPath(), this, raft) {
-                    /** A snapshot that is deleted just before its rename equals one that is deleted just after it. */
+                    // A snapshot that is deleted just before its rename equals one that is deleted just after it.
                     @Override
                     public void close(boolean keepDataOnError) throws IOException {
                         try {

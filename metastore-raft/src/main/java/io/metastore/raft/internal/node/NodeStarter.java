@@ -90,7 +90,7 @@ public final class NodeStarter {
                 new VoteStorage(Directories.meta(config.dir()), config.fsync(), fatal, parts.elections::aroundWrite);
         SnapshotTrigger snapshots = parts.snapshots;
         Runnable takeSnapshot = () -> {
-            var unused = snapshots.request();
+            var _ = snapshots.request();
         };
         SnapshotCheck check = new SnapshotCheck(
                 Directories.snapshot(config.dir()),
@@ -150,7 +150,7 @@ public final class NodeStarter {
         everyElectionTimeout(new MissingReplicatorWatchdog(
                 node, parts.progress, parts.reconfiguration::handOver, threads::onSnapshotThread));
         everyElectionTimeout(() -> parts.followers.checkRetention(threads::onSnapshotThread));
-        var unused = threads.node()
+        var _ = threads.node()
                 .scheduleWithFixedDelay(
                         parts.elections::repeatVoteRequests,
                         config.electionTimeout().toNanos(),
@@ -160,6 +160,6 @@ public final class NodeStarter {
 
     private void everyElectionTimeout(Runnable check) {
         long timeout = config.electionTimeout().toNanos();
-        var unused = threads.timer().scheduleWithFixedDelay(check, timeout, timeout, TimeUnit.NANOSECONDS);
+        var _ = threads.timer().scheduleWithFixedDelay(check, timeout, timeout, TimeUnit.NANOSECONDS);
     }
 }

@@ -31,7 +31,7 @@ public final class StartChecks {
         Optional<Path> newest = SnapshotFiles.newest(Directories.snapshot(dir));
         this.snapshot = newest.isPresent() ? SnapshotManifest.read(newest.get()) : null;
         if (snapshot != null) {
-            var unused = MetaChecksum.verify(newest.orElseThrow(), snapshot);
+            var _ = MetaChecksum.verify(newest.orElseThrow(), snapshot);
         }
         this.vote = Vote.read(Directories.meta(dir));
     }

@@ -118,6 +118,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
                 : node.isLeader(false) && node.tryShared(task);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void serve(
             PeerMethods.Method method, Message request, PeerConnection connection, PeerTransport.Reply reply) {
         if (!leaders.accepts(request)) {
@@ -163,7 +164,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
             reply.failed(new RejectedExecutionException("too many concurrent snapshot requests"));
         } else {
             try {
-                var unused = timer.schedule(() -> reply.answered(body), wait, TimeUnit.NANOSECONDS);
+                var _ = timer.schedule(() -> reply.answered(body), wait, TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException closed) {
                 reply.failed(closed);
             }

@@ -148,7 +148,7 @@ public final class TransportRpcClient implements RpcClient {
             var refreshed = rpc().refresh().refresh();
             seen.snapshotSending(member);
             if (refreshed.isPresent()) {
-                var unused = refreshed
+                var _ = refreshed
                         .get()
                         .thenRunAsync(
                                 () -> {
@@ -171,12 +171,16 @@ public final class TransportRpcClient implements RpcClient {
         if (PeerMethods.isOrderedWithEntries(message)) {
             client().callWithEntries(member, method.name(), body, timeoutMillis, reply);
             if (request instanceof AppendEntriesRequest append) {
-                rpc().commits().sent(member, append, notice -> client().callWithEntries(
+                rpc().commits()
+                        .sent(
                                 member,
-                                method.name(),
-                                notice.toByteArray(),
-                                heartbeatTimeoutMillis,
-                                PeerTransport.Reply.NONE));
+                                append,
+                                notice -> client().callWithEntries(
+                                                member,
+                                                method.name(),
+                                                notice.toByteArray(),
+                                                heartbeatTimeoutMillis,
+                                                PeerTransport.Reply.NONE));
             }
         } else {
             client().call(member, method.name(), body, timeoutMillis, reply);

@@ -72,7 +72,7 @@ public final class RaftThreads implements AutoCloseable {
     /** Like {@link #onSnapshotThread}, after a short delay. */
     public void soonOnSnapshotThread(Runnable task) {
         try {
-            var unused = timer.schedule(() -> onSnapshotThread(task), SOON_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = timer.schedule(() -> onSnapshotThread(task), SOON_MILLIS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             log.debug("delayed task rejected during shutdown", e);
         }

@@ -266,7 +266,7 @@ public final class RemoteSnapshot {
     }
 
     private void requestChunk(GetFileRequest request, BlockingQueue<Reply> replies) {
-        var unused = members.getFile(
+        var _ = members.getFile(
                 leader, request, RESPONSE_TIMEOUT_MILLIS, new RpcResponseClosureAdapter<GetFileResponse>() {
                     @Override
                     public void run(Status status) {

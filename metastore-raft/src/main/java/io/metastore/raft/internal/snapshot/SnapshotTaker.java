@@ -41,7 +41,7 @@ public final class SnapshotTaker {
         }
         // The state machine responds just before jraft advances its applied index. Until then jraft could consider the
         // last snapshot current.
-        var unused = awaitApplied(machine.appliedIndex());
+        var _ = awaitApplied(machine.appliedIndex());
         node.snapshot(done);
     }
 

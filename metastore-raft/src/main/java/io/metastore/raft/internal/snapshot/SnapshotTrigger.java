@@ -74,7 +74,7 @@ public final class SnapshotTrigger {
                 && (!sending.getAsBoolean() || isDue(MAX_OVERRUN_FACTOR))) {
             entries = 0;
             bytes = 0;
-            var unused = request();
+            var _ = request();
         }
     }
 

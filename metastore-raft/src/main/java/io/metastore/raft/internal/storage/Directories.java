@@ -78,10 +78,7 @@ public final class Directories {
     }
 
     static void createPrivate(Path dir) throws IOException {
-        if (!Files.isDirectory(
-                dir)) { // the log may be a symlink to a directory, which Java before 17.0.14 would refuse
-            Files.createDirectories(dir, PRIVATE);
-        }
+        Files.createDirectories(dir, PRIVATE);
     }
 
     /** Fsyncs {@code root} and its subdirectories, deepest first. */

@@ -90,7 +90,7 @@ public final class ElectionTiming {
                 .setLastLogIndex(last.getIndex())
                 .setLastLogTerm(last.getTerm())
                 .build();
-        var unused = node.getRpcService()
+        var _ = node.getRpcService()
                 .requestVote(voter.getEndpoint(), request, new RpcResponseClosureAdapter<RequestVoteResponse>() {
                     @Override
                     public void run(Status status) {

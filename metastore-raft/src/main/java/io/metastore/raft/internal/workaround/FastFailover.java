@@ -164,7 +164,7 @@ public final class FastFailover {
     private static Scheduler schedulerOf(ScheduledExecutorService executor) {
         return (task, delayNanos) -> {
             try {
-                var unused = executor.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+                var _ = executor.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException closing) {
                 // A closing member does not campaign.
             }

@@ -33,7 +33,7 @@ final class HeartbeatScheduler implements Scheduler {
     /** The task takes its replicator's lock, for which the loop must not wait. */
     private void run(Runnable task) {
         if (node.isAnyReplicatorBusy()) {
-            var unused = ThreadPoolsFactory.runInThread(node.getGroupId(), task);
+            var _ = ThreadPoolsFactory.runInThread(node.getGroupId(), task);
         } else {
             task.run();
         }

@@ -61,7 +61,7 @@ public final class InstallSnapshotBackoff {
             return;
         }
         try {
-            var unused = timer.schedule(deliver, pause, TimeUnit.MILLISECONDS);
+            var _ = timer.schedule(deliver, pause, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             // The member is closing; no caller waits.
         }

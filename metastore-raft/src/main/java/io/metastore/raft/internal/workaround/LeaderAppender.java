@@ -151,7 +151,7 @@ public final class LeaderAppender {
         if (lag <= MAX_INLINE_LAG && !replicator.id().isLocked()) {
             replicator.run();
         } else {
-            var unused = ThreadPoolsFactory.runInThread(node.getGroupId(), replicator);
+            var _ = ThreadPoolsFactory.runInThread(node.getGroupId(), replicator);
         }
     }
 

@@ -150,12 +150,11 @@ public final class Query {
 
     @Override
     public String toString() {
-        String keys =
-                switch (kind()) {
-                    case KEY -> start();
-                    case PREFIX -> start() + "*";
-                    case RANGE -> "[" + start() + ", " + end() + ")";
-                };
+        String keys = switch (kind()) {
+            case KEY -> start();
+            case PREFIX -> start() + "*";
+            case RANGE -> "[" + start() + ", " + end() + ")";
+        };
         return keys
                 + (order() == Order.KEY ? "" : " " + order() + " " + limit())
                 + (revision == 0 ? "" : " at revision " + revision)

@@ -171,7 +171,7 @@ final class Claims {
 
     private void deleteState(Job orphan) {
         String key = keys.state(orphan.id());
-        var unused = calls.commitFirst(List.of(
+        var _ = calls.commitFirst(List.of(
                 Txn.when(Condition.modifiedAt(key, orphan.stateRevision()), Condition.absent(keys.job(orphan.id())))
                         .then(Op.delete(key))));
     }
@@ -217,7 +217,7 @@ final class Claims {
         Txn claimOnly = Txn.when(Condition.modifiedAt(key, job.claimRevision())).then(Op.delete(key));
         CompletableFuture<Void> done = new CompletableFuture<>();
         returning.add(done);
-        var unused = done.thenRun(() -> returning.remove(done));
+        var _ = done.thenRun(() -> returning.remove(done));
         send(withState, owner, applied -> {
             if (applied) {
                 done.complete(null);
@@ -229,7 +229,7 @@ final class Claims {
 
     /** Repeats the request while the lease lives, because the claim would otherwise block its job for as long. */
     private void send(Txn txn, Lease owner, Consumer<Boolean> onResult) {
-        var unused = calls.commitFirst(List.of(txn)).whenComplete((choice, failure) -> {
+        var _ = calls.commitFirst(List.of(txn)).whenComplete((choice, failure) -> {
             boolean writesState = txn.onSuccess().size() > 1;
             if (failure == null || !owner.isAlive() || (writesState && !Errors.isTransient(failure))) {
                 onResult.accept(failure == null && choice.isPresent());

@@ -112,7 +112,7 @@ public final class Counter {
     /** Returns the responses to the callers, for after the commit. */
     private List<Runnable> addAll(Transaction tx, List<Addition> batch) {
         List<Runnable> responses = new ArrayList<>();
-        var unused = tx.getLong(key); // a failed read fails all additions
+        var _ = tx.getLong(key); // a failed read fails all additions
         for (Addition addition : batch) {
             try {
                 long sum = add(tx, addition.delta());

@@ -53,7 +53,7 @@ final class LatchTerm implements Leadership {
             return resigned.copy();
         }
         CompletableFuture<Void> lost = held.whenLost();
-        var unused = resigned.thenRunAsync(() -> lost.complete(null), latch.callbacks);
+        var _ = resigned.thenRunAsync(() -> lost.complete(null), latch.callbacks);
         return lost;
     }
 

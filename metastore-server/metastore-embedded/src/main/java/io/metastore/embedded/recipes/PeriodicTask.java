@@ -84,7 +84,7 @@ public final class PeriodicTask extends Recipe {
                     JobState.retryDelayMillis(++failures))); // with the lock, so that no instance retries earlier
             return;
         }
-        var unused = Thread.interrupted(); // the task may have left the flag set
+        var _ = Thread.interrupted(); // the task may have left the flag set
         completedHere = period;
         failures = 0;
         client.transact(tx -> {

@@ -81,7 +81,7 @@ final class QueueConsumer extends Recipe {
             // Futures.await adds the caller's stack.
         } catch (InterruptedException interrupted) {
             if (!withdraw(worker)) {
-                var unused = worker.thenAccept(claims::onUnwanted);
+                var _ = worker.thenAccept(claims::onUnwanted);
             }
             throw interrupted;
         }
@@ -136,7 +136,7 @@ final class QueueConsumer extends Recipe {
             listing.clear();
             try (Watch watch = await(new QueueCalls(async).watchRecords(keys.prefix(), revision + 1, this::apply))) {
                 CompletableFuture<Void> closed = watch.whenClosed();
-                var unused = closed.whenComplete((done, failure) -> wake());
+                var _ = closed.whenComplete((done, failure) -> wake());
                 markReady();
                 while (!isClosing() && !view.isAmbiguous()) {
                     CompletableFuture<Boolean> signal = new CompletableFuture<>();
@@ -186,7 +186,7 @@ final class QueueConsumer extends Recipe {
         if (turn == null) {
             CompletableFuture<Lock> joined = async.lock(keys.line());
             turn = joined;
-            var unused = joined.whenComplete((lock, failure) -> wake());
+            var _ = joined.whenComplete((lock, failure) -> wake());
         }
         return false;
     }
@@ -222,7 +222,7 @@ final class QueueConsumer extends Recipe {
         CompletableFuture<Lock> place = turn;
         turn = null;
         if (place != null && !place.cancel(false)) {
-            var unused = place.thenAcceptAsync(Lock::close, callbacks);
+            var _ = place.thenAcceptAsync(Lock::close, callbacks);
         }
     }
 
@@ -263,7 +263,7 @@ final class QueueConsumer extends Recipe {
         failWorkers(isClosing() ? closedError() : lastFailure);
         CompletableFuture<Lock> place = turn;
         if (place != null && !place.cancel(false)) {
-            var unused = place.thenAccept(Lock::close);
+            var _ = place.thenAccept(Lock::close);
         }
         claims.stop();
     }

@@ -135,9 +135,9 @@ final class QueueView {
                         : JobState.parse(entry.value()).withRetryLimited();
             });
         } else if (key.startsWith(keys.line() + "/")) {
-            var unused = entry == null ? idleConsumers.remove(key) : idleConsumers.add(key);
+            var _ = entry == null ? idleConsumers.remove(key) : idleConsumers.add(key);
         } else if (key.startsWith(keys.deadLetters().job(""))) {
-            var unused = entry == null ? deadLetters.remove(key) : deadLetters.add(key);
+            var _ = entry == null ? deadLetters.remove(key) : deadLetters.add(key);
         }
     }
 

@@ -199,7 +199,7 @@ public abstract sealed class Recipe implements AutoCloseable
 
     /** Returns early when the recipe is closed. */
     final void pause(long millis) {
-        var unused = Uninterruptibles.awaitUninterruptibly(closing, millis, TimeUnit.MILLISECONDS);
+        var _ = Uninterruptibles.awaitUninterruptibly(closing, millis, TimeUnit.MILLISECONDS);
     }
 
     /** Waits for a result. Throws {@link CancellationException} when the recipe is closed. */

@@ -147,7 +147,7 @@ public final class WorkQueue implements AutoCloseable {
                     "the numbers of workers and attempts must be positive: " + workers + " and " + attempts);
         }
         Workers started = new Workers(this, workers, attempts, requireNonNull(handler, "handler"));
-        var unused = consumer();
+        var _ = consumer();
         pools.add(started);
         started.start();
         return started;

@@ -94,13 +94,13 @@ public final class Workers implements AutoCloseable {
     }
 
     private synchronized boolean enterIdle() {
-        var unused = Thread.interrupted(); // a handler may have left the flag set
+        var _ = Thread.interrupted(); // a handler may have left the flag set
         return !closed && idle.add(Thread.currentThread());
     }
 
     private synchronized void leaveIdle() {
         idle.remove(Thread.currentThread());
-        var unused = Thread.interrupted();
+        var _ = Thread.interrupted();
     }
 
     private void run(Claim job) {
@@ -145,7 +145,7 @@ public final class Workers implements AutoCloseable {
 
     /** Moves the job to the dead letters. If that fails, the job returns to the queue, and its next claim tries again. */
     private void bury(Claim job, String error, @Nullable Throwable cause) {
-        var unused = Thread.interrupted();
+        var _ = Thread.interrupted();
         try {
             boolean moved = moveToDeadLetters(job, Ascii.truncate(error, MAX_ERROR_CHARS, "..."));
             if (moved) {
@@ -184,9 +184,11 @@ public final class Workers implements AutoCloseable {
         // The value leaves no room in a request, so it gets one of its own. A later claim finds this copy, and repeats
         // the steps.
         MetaStoreClient client = queue.client;
-        String id = deadId(job, other -> client.get(dead.job(other))
-                .filter(found -> !Arrays.equals(found.valueBytes(), job.valueBytes()))
-                .isEmpty());
+        String id = deadId(
+                job,
+                other -> client.get(dead.job(other))
+                        .filter(found -> !Arrays.equals(found.valueBytes(), job.valueBytes()))
+                        .isEmpty());
         return Stream.of(Op.put(dead.error(id), error), Op.put(dead.job(id), job.valueBytes()))
                         .allMatch(put -> client.commit(Txn.when(job.guard(), job.jobIsUnchanged())
                                         .then(put))

@@ -519,8 +519,9 @@ public final class TestCluster implements AutoCloseable {
 
     /** Followers check credentials and watch revisions against their own state, so they must have applied a change. */
     private void catchUp() {
-        majority().forEach(member -> member.control()
-                .ifPresent(control -> control.admin().catchUp()));
+        majority()
+                .forEach(member ->
+                        member.control().ifPresent(control -> control.admin().catchUp()));
     }
 
     private static IllegalStateException interruptedError(InterruptedException cause) {

@@ -63,10 +63,12 @@ class CallerIsolationIT {
             MetaStoreClient client = cluster.client();
             CountDownLatch blocked = new CountDownLatch(512);
             CountDownLatch released = new CountDownLatch(1);
-            start(600, i -> client.async().watch("k", event -> {
-                        blocked.countDown();
-                        Uninterruptibles.awaitUninterruptibly(released);
-                    }))
+            start(
+                            600,
+                            i -> client.async().watch("k", event -> {
+                                blocked.countDown();
+                                Uninterruptibles.awaitUninterruptibly(released);
+                            }))
                     .forEach(CompletableFuture::join);
             try {
                 client.put("k", "");

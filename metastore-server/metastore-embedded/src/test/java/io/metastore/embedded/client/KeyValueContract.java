@@ -120,9 +120,10 @@ abstract class KeyValueContract {
     @Test
     void callbacksCanBlockOnFurtherRequests() throws Exception {
         List<CompletableFuture<Boolean>> swaps = IntStream.range(0, 50)
-                .mapToObj(i -> client.async().put("k" + i, "1").thenApply(revision -> client.async()
-                        .compareAndSwap("k" + i, "1", "2")
-                        .join()))
+                .mapToObj(i -> client.async()
+                        .put("k" + i, "1")
+                        .thenApply(revision ->
+                                client.async().compareAndSwap("k" + i, "1", "2").join()))
                 .toList();
         for (CompletableFuture<Boolean> swap : swaps) {
             assertThat(swap.get()).isTrue();
@@ -142,8 +143,9 @@ abstract class KeyValueContract {
 
         assertRejected(Reason.UNAUTHENTICATED, () -> client.get("k"));
         assertRejected(Reason.UNAUTHENTICATED, () -> client.watch("k", events::add));
-        assertRejected(Reason.UNAUTHENTICATED, () -> client.withCredentials("root", "wrong")
-                .get("k"));
+        assertRejected(
+                Reason.UNAUTHENTICATED,
+                () -> client.withCredentials("root", "wrong").get("k"));
         assertRejected(Reason.PERMISSION_DENIED, () -> guest.put("k", "v"));
         assertRejected(Reason.PERMISSION_DENIED, () -> guest.watch("k", events::add));
         assertRejected(Reason.PERMISSION_DENIED, () -> guest.lock("k"));

@@ -38,9 +38,11 @@ class MarkerAccessTest {
             assertRejected(Reason.PERMISSION_DENIED, () -> other.put(RESERVED + "guessable", ""));
             assertRejected(Reason.PERMISSION_DENIED, () -> other.put(marker.key(), "without a lease"));
             assertRejected(Reason.INVALID_REQUEST, () -> other.put(marker.key(), new byte[65]));
-            assertRejected(Reason.PERMISSION_DENIED, () -> store.client()
-                    .withCredentials("reader", AuthAdmin.PASSWORD)
-                    .delete(marker.key()));
+            assertRejected(
+                    Reason.PERMISSION_DENIED,
+                    () -> store.client()
+                            .withCredentials("reader", AuthAdmin.PASSWORD)
+                            .delete(marker.key()));
             admin.logIn("other");
             assertThat(admin.post("../lease/leases", "{}")).doesNotContain("leases");
             assertThatThrownBy(() -> admin.post("../lease/timetolive", "{'ID':'" + marker.leaseId() + "','keys':true}"))

@@ -138,9 +138,11 @@ class PackagedClusterIT {
         void start() {
             repeat("put", this::put);
             repeat("get", () -> client.get("data/" + name));
-            repeat("tryLock", () -> patient.tryLock("free/" + UUID.randomUUID(), Duration.ZERO)
-                    .orElseThrow()
-                    .close());
+            repeat(
+                    "tryLock",
+                    () -> patient.tryLock("free/" + UUID.randomUUID(), Duration.ZERO)
+                            .orElseThrow()
+                            .close());
             repeat("campaign", () -> patient.campaign("turns/" + name, name).close());
             repeat(
                     "update",

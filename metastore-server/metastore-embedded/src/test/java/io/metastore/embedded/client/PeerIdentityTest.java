@@ -232,8 +232,9 @@ class PeerIdentityTest {
             member.kill();
             await(() -> states.contains(ConnectionState.DISCONNECTED));
             assertThat(cache.isCurrent()).isFalse();
-            assertRejected(Reason.UNAVAILABLE, () -> client.withTimeout(Duration.ofHours(1))
-                    .tryLock("lock", Duration.ZERO));
+            assertRejected(
+                    Reason.UNAVAILABLE,
+                    () -> client.withTimeout(Duration.ofHours(1)).tryLock("lock", Duration.ZERO));
 
             member.restart();
             await(cache::isCurrent);

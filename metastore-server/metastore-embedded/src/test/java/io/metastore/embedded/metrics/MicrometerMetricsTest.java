@@ -141,8 +141,9 @@ class MicrometerMetricsTest {
                     && host.scrape().contains("type=\"Put\""));
 
             Set<String> published = names(host.scrape());
-            assertThat(selectors).hasSizeGreaterThan(20).allMatch(selector -> published.stream()
-                    .anyMatch(name -> name.matches(selector)));
+            assertThat(selectors)
+                    .hasSizeGreaterThan(20)
+                    .allMatch(selector -> published.stream().anyMatch(name -> name.matches(selector)));
             assertThat(host.scrape().lines().filter(line -> line.startsWith("grpc_")))
                     .singleElement()
                     .asString()

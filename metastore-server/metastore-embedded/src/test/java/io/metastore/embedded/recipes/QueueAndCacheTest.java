@@ -149,8 +149,9 @@ class QueueAndCacheTest {
         }
 
         assertThat(client.count(Query.prefix("q/dead/"))).isZero();
-        assertThat(client.scan("q/state/")).isNotEmpty().allMatch(state -> state.value()
-                .startsWith("0 "));
+        assertThat(client.scan("q/state/"))
+                .isNotEmpty()
+                .allMatch(state -> state.value().startsWith("0 "));
     }
 
     @Test

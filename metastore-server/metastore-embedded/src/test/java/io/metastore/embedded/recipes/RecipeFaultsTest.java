@@ -77,10 +77,13 @@ class RecipeFaultsTest {
             runFaults();
             participants.forEach(Participant::close);
 
-            eventually("no watch is left", () -> cluster.members().stream()
-                    .allMatch(member -> Checks.watchers(member) == 0));
-            eventually("no lease is left", () -> !post(cluster.leader().clientEndpoint(), "lease/leases", "{}")
-                    .contains("leases"));
+            eventually(
+                    "no watch is left",
+                    () -> cluster.members().stream().allMatch(member -> Checks.watchers(member) == 0));
+            eventually(
+                    "no lease is left",
+                    () -> !post(cluster.leader().clientEndpoint(), "lease/leases", "{}")
+                            .contains("leases"));
         }
         eventually("no thread is left", () -> before.containsAll(clientThreads()));
         assertThat(List.copyOf(tokensByRevision.values())).isSorted();
@@ -116,15 +119,17 @@ class RecipeFaultsTest {
     }
 
     private void writeAsEveryLeaderEver() {
-        participants.stream().flatMap(participant -> participant.terms.stream()).forEach(term -> store.async()
-                .commit(Txn.when(term.guard()).then(Op.put("guarded", "")))
-                .thenAccept(result -> {
-                    if (result.succeeded()) {
-                        tokensByRevision.put(result.revision(), term.fencingToken());
-                    } else {
-                        fencedWrites.incrementAndGet();
-                    }
-                }));
+        participants.stream()
+                .flatMap(participant -> participant.terms.stream())
+                .forEach(term -> store.async()
+                        .commit(Txn.when(term.guard()).then(Op.put("guarded", "")))
+                        .thenAccept(result -> {
+                            if (result.succeeded()) {
+                                tokensByRevision.put(result.revision(), term.fencingToken());
+                            } else {
+                                fencedWrites.incrementAndGet();
+                            }
+                        }));
     }
 
     private void inject(Fault fault) throws Exception {
@@ -181,9 +186,11 @@ class RecipeFaultsTest {
     }
 
     private void awaitRecovery(String fault) throws Exception {
-        eventually("registrations return after " + fault, () -> participants.stream()
-                .allMatch(participant -> participant.registration.isRegistered()
-                        && store.get(participant.key).isPresent()));
+        eventually(
+                "registrations return after " + fault,
+                () -> participants.stream()
+                        .allMatch(participant -> participant.registration.isRegistered()
+                                && store.get(participant.key).isPresent()));
         eventually("caches equal the store after " + fault, () -> {
             List<KeyValue> stored = store.scan(Participant.PREFIX).stream().toList();
             return participants.stream()
@@ -200,11 +207,12 @@ class RecipeFaultsTest {
                     .toList();
             return tokens.size() == 1
                     && tokensByRevision.containsValue(tokens.get(0))
-                    && participants.stream().allMatch(participant -> participant
-                            .observer
-                            .leader()
-                            .filter(leader -> tokens.contains(leader.fencingToken()))
-                            .isPresent());
+                    && participants.stream()
+                            .allMatch(participant -> participant
+                                    .observer
+                                    .leader()
+                                    .filter(leader -> tokens.contains(leader.fencingToken()))
+                                    .isPresent());
         });
     }
 

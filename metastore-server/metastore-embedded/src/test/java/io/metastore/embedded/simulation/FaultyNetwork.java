@@ -204,9 +204,10 @@ final class FaultyNetwork {
         @Override
         public void start(Listener<R> listener, Metadata headers) {
             this.listener = listener;
-            options.getStreamTracerFactories().forEach(factory -> factory.newClientStreamTracer(
-                            ClientStreamTracer.StreamInfo.newBuilder().build(), headers)
-                    .streamCreated(Attributes.EMPTY, headers));
+            options.getStreamTracerFactories()
+                    .forEach(factory -> factory.newClientStreamTracer(
+                                    ClientStreamTracer.StreamInfo.newBuilder().build(), headers)
+                            .streamCreated(Attributes.EMPTY, headers));
         }
 
         @Override

@@ -39,9 +39,11 @@ class OutageTest {
         network.heal();
         AtomicInteger runs = new AtomicInteger();
 
-        assertRejected(Reason.UNAVAILABLE, () -> network.connect(runtime, null)
-                .withTimeout(timeout)
-                .transact(tx -> tx.get("k" + runs.incrementAndGet())));
+        assertRejected(
+                Reason.UNAVAILABLE,
+                () -> network.connect(runtime, null)
+                        .withTimeout(timeout)
+                        .transact(tx -> tx.get("k" + runs.incrementAndGet())));
 
         assertThat(runs).hasValue(1);
     }
@@ -55,8 +57,9 @@ class OutageTest {
         Counter counter = Counter.on(client, "n");
         counter.increment();
 
-        assertRejected(Reason.UNAVAILABLE, () -> client.withTimeout(Duration.ofMillis(200))
-                .transact(tx -> {
+        assertRejected(
+                Reason.UNAVAILABLE,
+                () -> client.withTimeout(Duration.ofMillis(200)).transact(tx -> {
                     long next = counter.increment(tx);
                     network.disconnect();
                     return next;

@@ -175,8 +175,9 @@ final class TransactSimulation implements AutoCloseable {
     private Map<String, String> readState() {
         return store.all().stream()
                 .filter(entry -> entry.getLease() == 0)
-                .collect(Collectors.toMap(entry -> entry.getKey().toStringUtf8(), entry -> entry.getValue()
-                        .toStringUtf8()));
+                .collect(Collectors.toMap(
+                        entry -> entry.getKey().toStringUtf8(),
+                        entry -> entry.getValue().toStringUtf8()));
     }
 
     private void transact() {

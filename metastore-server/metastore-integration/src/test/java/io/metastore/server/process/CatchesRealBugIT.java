@@ -75,7 +75,9 @@ class CatchesRealBugIT {
                             .setStartRevision(3)
                             .build());
             Eventually.await(
-                    TIMEOUT, () -> "the watch receives the put after the delete", () -> watch.responses().stream()
+                    TIMEOUT,
+                    () -> "the watch receives the put after the delete",
+                    () -> watch.responses().stream()
                             .anyMatch(response ->
                                     response.getEventsList().stream().anyMatch(event -> revisionOf(event) == 4)));
             watch.close();

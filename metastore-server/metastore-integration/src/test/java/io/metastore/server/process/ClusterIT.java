@@ -400,15 +400,17 @@ class ClusterIT {
     }
 
     private ProcessMember awaitLeader() throws Exception {
-        return Eventually.answer(TIMEOUT, () -> cluster.members().stream()
-                .filter(member -> {
-                    var status = MaintenanceGrpc.newBlockingStub(Channels.of(member))
-                            .withDeadlineAfter(5, TimeUnit.SECONDS)
-                            .status(StatusRequest.getDefaultInstance());
-                    return status.getLeader() == status.getHeader().getMemberId();
-                })
-                .findFirst()
-                .orElseThrow());
+        return Eventually.answer(
+                TIMEOUT,
+                () -> cluster.members().stream()
+                        .filter(member -> {
+                            var status = MaintenanceGrpc.newBlockingStub(Channels.of(member))
+                                    .withDeadlineAfter(5, TimeUnit.SECONDS)
+                                    .status(StatusRequest.getDefaultInstance());
+                            return status.getLeader() == status.getHeader().getMemberId();
+                        })
+                        .findFirst()
+                        .orElseThrow());
     }
 
     private void awaitEqualHashes() {

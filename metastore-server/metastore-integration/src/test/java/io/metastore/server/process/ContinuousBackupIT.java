@@ -94,11 +94,13 @@ class ContinuousBackupIT {
             cluster.member(2).runBy(program.withEnvironment("ETCD_BACKUP_DIR", separate.toString()));
             cluster.start();
             // Makes snapshots long enough to be interrupted.
-            call(cluster.member(0), channel -> kv(channel)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("large"))
-                            .setValue(ByteString.copyFrom(new byte[1 << 20]))
-                            .build()));
+            call(
+                    cluster.member(0),
+                    channel -> kv(channel)
+                            .put(PutRequest.newBuilder()
+                                    .setKey(ByteString.copyFromUtf8("large"))
+                                    .setValue(ByteString.copyFrom(new byte[1 << 20]))
+                                    .build()));
             for (int i = 0; i < WRITERS; i++) {
                 ProcessMember member = cluster.member(i % 3);
                 writers.execute(() -> write(member));
@@ -106,10 +108,12 @@ class ContinuousBackupIT {
             boolean interrupted = false;
             for (int round = 0; round < 2 || !interrupted; round++) {
                 assertThat(round).as("kills that missed a snapshot").isLessThan(8);
-                ProcessMember leader = Eventually.answer(TIMEOUT, () -> cluster.members().stream()
-                        .filter(ContinuousBackupIT::isLeader)
-                        .findFirst()
-                        .orElseThrow());
+                ProcessMember leader = Eventually.answer(
+                        TIMEOUT,
+                        () -> cluster.members().stream()
+                                .filter(ContinuousBackupIT::isLeader)
+                                .findFirst()
+                                .orElseThrow());
                 recordAndCompact(leader);
                 interrupted |= killDuringSnapshot(leader, leader.equals(cluster.member(2)) ? separate : shared());
                 awaitWrites();
@@ -386,7 +390,8 @@ class ContinuousBackupIT {
 
     private static void awaitBackup(long revision, Path... roots) throws Exception {
         Eventually.answer(
-                TIMEOUT, () -> assertThat(backup("list", (Object[]) roots).lines())
+                TIMEOUT,
+                () -> assertThat(backup("list", (Object[]) roots).lines())
                         .anyMatch(line -> line.matches("\\d.*") && Long.parseLong(line.split(" +", 3)[1]) >= revision));
     }
 

@@ -133,19 +133,26 @@ final class EtcdMembershipHistory implements AutoCloseable {
     }
 
     private void requestAdd(ProcessMember member, String url, boolean learner) throws Exception {
-        request(learner ? "add learner" : "add voter", member, () -> cluster()
-                .memberAdd(MemberAddRequest.newBuilder()
-                        .addPeerURLs(url)
-                        .setIsLearner(learner)
-                        .build()));
+        request(
+                learner ? "add learner" : "add voter",
+                member,
+                () -> cluster()
+                        .memberAdd(MemberAddRequest.newBuilder()
+                                .addPeerURLs(url)
+                                .setIsLearner(learner)
+                                .build()));
     }
 
     private void promote(long id) throws Exception {
         ProcessMember member = members.get(id);
         if (member.isAlive()) {
             boolean listedAsLearner = isListedAsLearner(id);
-            request("promote", member, () -> cluster()
-                    .memberPromote(MemberPromoteRequest.newBuilder().setID(id).build()));
+            request(
+                    "promote",
+                    member,
+                    () -> cluster()
+                            .memberPromote(
+                                    MemberPromoteRequest.newBuilder().setID(id).build()));
             if (listedAsLearner) {
                 updatedLearners.remove(id);
             }
@@ -157,18 +164,25 @@ final class EtcdMembershipHistory implements AutoCloseable {
         if (isListedAsLearner(id)) {
             updatedLearners.add(id);
         }
-        request("update", member, () -> cluster()
-                .memberUpdate(MemberUpdateRequest.newBuilder()
-                        .setID(id)
-                        .addAllPeerURLs(List.of(urls))
-                        .build()));
+        request(
+                "update",
+                member,
+                () -> cluster()
+                        .memberUpdate(MemberUpdateRequest.newBuilder()
+                                .setID(id)
+                                .addAllPeerURLs(List.of(urls))
+                                .build()));
     }
 
     private void remove(long id) throws Exception {
         ProcessMember member = members.get(id);
         if (member != first) {
-            request("remove", member, () -> cluster()
-                    .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build()));
+            request(
+                    "remove",
+                    member,
+                    () -> cluster()
+                            .memberRemove(
+                                    MemberRemoveRequest.newBuilder().setID(id).build()));
             members.remove(id).close();
         }
     }
@@ -202,10 +216,12 @@ final class EtcdMembershipHistory implements AutoCloseable {
 
     /** Puts a key, as the migration guide says, and waits until every running member has applied it. */
     private void sync() throws Exception {
-        long revision = Eventually.answer(TIMEOUT, () -> kv(channel)
-                .put(PutRequest.newBuilder().setKey(KEY).build())
-                .getHeader()
-                .getRevision());
+        long revision = Eventually.answer(
+                TIMEOUT,
+                () -> kv(channel)
+                        .put(PutRequest.newBuilder().setKey(KEY).build())
+                        .getHeader()
+                        .getRevision());
         RangeRequest read = RangeRequest.newBuilder()
                 .setKey(KEY)
                 .setRevision(revision)

@@ -48,9 +48,10 @@ class ExhaustedBuffersIT {
                 channel.shutdownNow();
             }
 
-            Eventually.await(Duration.ofSeconds(10), member::logTail, () -> get(member, "/readyz")
-                    .body()
-                    .contains("[-]resources failed: network buffers"));
+            Eventually.await(
+                    Duration.ofSeconds(10),
+                    member::logTail,
+                    () -> get(member, "/readyz").body().contains("[-]resources failed: network buffers"));
             assertThat(get(member, "/livez").statusCode()).isEqualTo(200);
             assertThat(get(member, "/metrics").body())
                     .containsPattern("metastore_serving_failures_total.cause=.network_memory.. [1-9]");

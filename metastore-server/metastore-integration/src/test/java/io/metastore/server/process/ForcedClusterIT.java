@@ -68,10 +68,12 @@ class ForcedClusterIT {
             cluster.members().forEach(ProcessMember::kill);
             survivor.runBy(program.withFlags("--force-new-cluster")).start();
             try (ProcessMember added = new ProcessMember(program, directory.resolve("new")).named("new")) {
-                call(survivor, channel -> ClusterGrpc.newBlockingStub(channel)
-                        .memberAdd(MemberAddRequest.newBuilder()
-                                .addPeerURLs(added.peerUrl())
-                                .build()));
+                call(
+                        survivor,
+                        channel -> ClusterGrpc.newBlockingStub(channel)
+                                .memberAdd(MemberAddRequest.newBuilder()
+                                        .addPeerURLs(added.peerUrl())
+                                        .build()));
                 String initialCluster =
                         "%s=%s,new=%s".formatted(survivor.memberName(), survivor.peerUrl(), added.peerUrl());
                 added.inCluster(initialCluster, "existing").start();
@@ -98,28 +100,34 @@ class ForcedClusterIT {
     }
 
     private static void put(ProcessMember member, String key) {
-        call(member, channel -> KVGrpc.newBlockingStub(channel)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build()));
+        call(
+                member,
+                channel -> KVGrpc.newBlockingStub(channel)
+                        .put(PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8(key))
+                                .build()));
     }
 
     private static long keys(ProcessMember member, boolean serializable) {
         ByteString all = ByteString.copyFrom(new byte[1]);
-        return call(member, channel -> KVGrpc.newBlockingStub(channel)
-                .range(RangeRequest.newBuilder()
-                        .setKey(all)
-                        .setRangeEnd(all)
-                        .setCountOnly(true)
-                        .setSerializable(serializable)
-                        .build())
-                .getCount());
+        return call(
+                member,
+                channel -> KVGrpc.newBlockingStub(channel)
+                        .range(RangeRequest.newBuilder()
+                                .setKey(all)
+                                .setRangeEnd(all)
+                                .setCountOnly(true)
+                                .setSerializable(serializable)
+                                .build())
+                        .getCount());
     }
 
     private static List<Member> members(ProcessMember member) {
-        return call(member, channel -> ClusterGrpc.newBlockingStub(channel)
-                .memberList(MemberListRequest.getDefaultInstance())
-                .getMembersList());
+        return call(
+                member,
+                channel -> ClusterGrpc.newBlockingStub(channel)
+                        .memberList(MemberListRequest.getDefaultInstance())
+                        .getMembersList());
     }
 
     private static <T> T call(ProcessMember member, Function<ManagedChannel, T> request) {

@@ -35,12 +35,11 @@ class ImportMembershipIT {
     @MethodSource("histories")
     void everyDirectoryYieldsEtcdsMemberList(String source, long seed, @TempDir Path directory) throws Exception {
         System.out.println("etcd " + source + ", seed " + seed);
-        Program etcd =
-                switch (source) {
-                    case "3.4" -> Binaries.oldEtcd();
-                    case "3.7" -> Binaries.etcd();
-                    default -> Program.of("etcd", Path.of(source));
-                };
+        Program etcd = switch (source) {
+            case "3.4" -> Binaries.oldEtcd();
+            case "3.7" -> Binaries.etcd();
+            default -> Program.of("etcd", Path.of(source));
+        };
         try (var history =
                 new EtcdMembershipHistory(etcd, directory, new Random(new SplittableRandom(seed).nextLong()))) {
             history.run(16);

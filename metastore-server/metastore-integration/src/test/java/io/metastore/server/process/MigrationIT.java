@@ -214,8 +214,10 @@ class MigrationIT {
             String hash = hash(member);
 
             Eventually.answer(TIMEOUT, () -> ctl(member, downgrade.split(" ")));
-            Eventually.await(TIMEOUT, () -> "storage version 3.6.0", () -> ctl(member, "endpoint", "status", "-wjson")
-                    .contains("\"storageVersion\":\"3.6.0\""));
+            Eventually.await(
+                    TIMEOUT,
+                    () -> "storage version 3.6.0",
+                    () -> ctl(member, "endpoint", "status", "-wjson").contains("\"storageVersion\":\"3.6.0\""));
             ctl(member, "snapshot", "save", snapshot);
             assertThat(etcdutl("snapshot", "status", snapshot, "-wjson")).contains("\"version\":\"3.6.0\"");
             restore(member, tools.resolve("etcdutl"), snapshot);

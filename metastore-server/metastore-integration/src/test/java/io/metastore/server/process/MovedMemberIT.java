@@ -18,8 +18,10 @@ class MovedMemberIT {
         try (ProcessCluster cluster = new ProcessCluster(Binaries.metastore(), directory, 2).start()) {
             ProcessMember staying = cluster.member(0);
             ProcessMember old = cluster.member(1);
-            Eventually.await(TIMEOUT, staying::logTail, () -> staying.log()
-                    .contains("established TCP streaming connection with remote peer"));
+            Eventually.await(
+                    TIMEOUT,
+                    staying::logTail,
+                    () -> staying.log().contains("established TCP streaming connection with remote peer"));
             int beforeOutage = staying.log().length();
 
             assertThat(old.stop()).as("exit code after SIGTERM").isZero();

@@ -73,12 +73,14 @@ class PeerTlsIT {
 
     /** Returns the value from a linearizable read. */
     private static String value(ProcessMember member, String key) {
-        return with(member, kv -> kv.range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build())
-                .getKvs(0)
-                .getValue()
-                .toStringUtf8());
+        return with(
+                member,
+                kv -> kv.range(RangeRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8(key))
+                                .build())
+                        .getKvs(0)
+                        .getValue()
+                        .toStringUtf8());
     }
 
     private static <T> T with(ProcessMember member, Function<KVGrpc.KVBlockingStub, T> call) {

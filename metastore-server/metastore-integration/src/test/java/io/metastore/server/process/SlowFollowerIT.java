@@ -60,10 +60,13 @@ class SlowFollowerIT {
                 });
                 disk.fill((long) (RESERVE_MIB + SPARE_MIB) * MIB);
                 slow.launch();
-                Eventually.await(TIMEOUT, slow::logTail, () -> slow.dataDir()
-                        .resolve("member/raft/download")
-                        .toFile()
-                        .exists());
+                Eventually.await(
+                        TIMEOUT,
+                        slow::logTail,
+                        () -> slow.dataDir()
+                                .resolve("member/raft/download")
+                                .toFile()
+                                .exists());
 
                 for (int i = 0; i < LOG_MIB; i++) {
                     growLog(channel);

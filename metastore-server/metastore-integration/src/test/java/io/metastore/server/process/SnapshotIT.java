@@ -409,25 +409,30 @@ class SnapshotIT {
     }
 
     private static void put(ProcessMember member, String key) {
-        withKv(member, kv -> kv.put(PutRequest.newBuilder().setKey(text(key)).build())
-                .getHeader()
-                .getRevision());
+        withKv(
+                member,
+                kv -> kv.put(PutRequest.newBuilder().setKey(text(key)).build())
+                        .getHeader()
+                        .getRevision());
     }
 
     private static long revision(ProcessMember member) {
-        return withKv(member, kv -> kv.range(
-                        RangeRequest.newBuilder().setKey(text("k")).build())
-                .getHeader()
-                .getRevision());
+        return withKv(
+                member,
+                kv -> kv.range(RangeRequest.newBuilder().setKey(text("k")).build())
+                        .getHeader()
+                        .getRevision());
     }
 
     private static long count(ProcessMember member) {
-        return withKv(member, kv -> kv.range(RangeRequest.newBuilder()
-                        .setKey(ZERO)
-                        .setRangeEnd(ZERO)
-                        .setCountOnly(true)
-                        .build())
-                .getCount());
+        return withKv(
+                member,
+                kv -> kv.range(RangeRequest.newBuilder()
+                                .setKey(ZERO)
+                                .setRangeEnd(ZERO)
+                                .setCountOnly(true)
+                                .build())
+                        .getCount());
     }
 
     private interface Call {

@@ -140,7 +140,7 @@ public final class Urls {
             for (InetAddress address : InetAddress.getAllByName(host)) {
                 addresses.add(new InetSocketAddress(address, url.getPort()));
             }
-            return addresses;
+            return List.copyOf(addresses);
         } catch (UnknownHostException unknown) {
             throw new IllegalArgumentException("cannot resolve " + url, unknown);
         }

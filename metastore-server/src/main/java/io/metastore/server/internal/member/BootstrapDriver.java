@@ -177,7 +177,7 @@ public final class BootstrapDriver implements AutoCloseable {
             return decide(loop, first);
         }
         machine.backupObjects("reading the backup");
-        try (var unused = search.start(flags.clusterId(), machine::backupObjects)) {
+        try (var _ = search.start(flags.clusterId(), machine::backupObjects)) {
             return decide(loop, first);
         }
     }
@@ -271,7 +271,7 @@ public final class BootstrapDriver implements AutoCloseable {
     private void requireUsableFlags() throws StartException {
         try {
             if (flags.isInitialMember()) {
-                var unused = cluster.requireFounder(config.name(), config.advertisePeerUrls());
+                var _ = cluster.requireFounder(config.name(), config.advertisePeerUrls());
             }
         } catch (ConfigException wrong) {
             throw new StartException(String.valueOf(wrong.getMessage()), wrong);

@@ -175,15 +175,17 @@ record BootstrapFlags(
     }
 
     private static boolean containsAll(List<Member> members, List<Member> wanted) {
-        return wanted.stream().allMatch(one -> members.stream()
-                .anyMatch(other -> one.id() == other.id() && mayShareName(one, other)));
+        return wanted.stream()
+                .allMatch(
+                        one -> members.stream().anyMatch(other -> one.id() == other.id() && mayShareName(one, other)));
     }
 
     /** DNS discovery gives no names, and calls a peer by its host and port instead. */
     private static boolean mayShareName(Member first, Member second) {
         return first.name().equals(second.name())
-                || Stream.of(first, second).anyMatch(member -> member.peerUrls().stream()
-                        .anyMatch(url -> url.endsWith("//" + member.name())));
+                || Stream.of(first, second)
+                        .anyMatch(member ->
+                                member.peerUrls().stream().anyMatch(url -> url.endsWith("//" + member.name())));
     }
 
     private static boolean hasAddress(Member member) {

@@ -146,7 +146,7 @@ public final class ClusterPeers {
         };
         members.onChange(
                 () -> sync.accept(state.appliedIndex() + 1)); // the index advances after the listeners have run
-        var unused = caughtUp.thenRun(() -> {
+        var _ = caughtUp.thenRun(() -> {
             sync.accept(0);
             network.endSuggestions(id -> members.find(id).isPresent() || members.wasRemoved(id));
         });

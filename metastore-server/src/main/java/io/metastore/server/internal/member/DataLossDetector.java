@@ -92,7 +92,7 @@ public final class DataLossDetector {
     /** A member that started empty has lost that history. A restored or forced one has left it on purpose. */
     void servedInOtherHistory(long reporter) {
         if (firstStart) {
-            var unused = isRemembered(reporter);
+            var _ = isRemembered(reporter);
         }
     }
 

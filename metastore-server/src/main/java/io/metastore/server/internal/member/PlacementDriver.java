@@ -180,7 +180,7 @@ public final class PlacementDriver {
         Run run = (Run) step;
         if (restored != null) {
             RestoreWait wait = new RestoreWait(restored, run, new SecureRandom().nextLong() | 1);
-            var unused = loop.run(wait.open(), wait, "waiting for the old cluster to stop");
+            var _ = loop.run(wait.open(), wait, "waiting for the old cluster to stop");
         }
         if (forced) {
             return seating.forced(run);

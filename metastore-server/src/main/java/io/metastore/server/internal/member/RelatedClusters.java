@@ -56,7 +56,7 @@ class RelatedClusters {
                     report -> report.members().size())
             .thenComparing(
                     report -> report.history() == null ? "" : report.history().encode())
-            .thenComparing(MemberReport::clusterId);
+            .thenComparingLong(MemberReport::clusterId);
 
     private final BootstrapFlags flags;
     private final List<Member> former;

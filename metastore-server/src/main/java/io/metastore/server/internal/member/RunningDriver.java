@@ -203,7 +203,7 @@ public final class RunningDriver {
             LOG.error("refusing writes with alarm CORRUPT reason={}", reason);
         }
         if (raises) {
-            var unused = running()
+            var _ = running()
                     .replica
                     .proposer()
                     .submit(new Command.Alarm(AlarmRequest.newBuilder()

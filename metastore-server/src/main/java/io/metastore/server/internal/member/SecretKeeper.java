@@ -87,7 +87,7 @@ public final class SecretKeeper {
         PeerSecrets current = tls.secrets();
         if (!current.equals(presented)) {
             // The handshake of a poll proves the new secret in both directions, for the open connections too.
-            var unused = PeerDiscovery.askAll(
+            var _ = PeerDiscovery.askAll(
                     dialer,
                     BootstrapFlags.urlsOf(peers),
                     MembersRequest.getDefaultInstance(),

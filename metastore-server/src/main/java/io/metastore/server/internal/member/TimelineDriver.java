@@ -185,7 +185,7 @@ public final class TimelineDriver {
             Command command = known.history().isPresent()
                     ? new Command.MergeLevels(known.toRecord())
                     : proposalOf(keeper.newHistory(1, 0));
-            var unused = replica.proposer().submitTogether(List.of(command)).get();
+            var _ = replica.proposer().submitTogether(List.of(command)).get();
         }
     }
 

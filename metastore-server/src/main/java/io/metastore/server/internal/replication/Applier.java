@@ -212,7 +212,7 @@ public final class Applier implements ReplicatedStateMachine {
             }
         }
         respondedOn.clear();
-        var unused = Uninterruptibles.awaitUninterruptibly(delivered, 1, TimeUnit.SECONDS);
+        var _ = Uninterruptibles.awaitUninterruptibly(delivered, 1, TimeUnit.SECONDS);
     }
 
     /** Whether the current apply call has run for this long, which usually means a large request. Thread-safe. */

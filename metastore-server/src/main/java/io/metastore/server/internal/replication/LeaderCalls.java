@@ -95,13 +95,13 @@ public final class LeaderCalls {
             call.advance(leadership.get(), nanos);
             if (!call.response.isDone()) {
                 pending.add(call);
-                var unused = call.response.whenComplete((response, failure) -> pending.remove(call));
+                var _ = call.response.whenComplete((response, failure) -> pending.remove(call));
                 retries.arm();
             }
             CompletableFuture<R> decoded =
                     call.response.thenApply(type.response().decoder());
             // A caller that gives up, by its own timeout for example, ends the call.
-            var unused = decoded.whenComplete((response, failure) -> call.response.cancel(false));
+            var _ = decoded.whenComplete((response, failure) -> call.response.cancel(false));
             return decoded;
         }
 
@@ -110,7 +110,7 @@ public final class LeaderCalls {
         }
 
         private void serve(byte[] request, PeerTransport.Reply reply) {
-            var unused = handle(request).whenComplete((response, failure) -> {
+            var _ = handle(request).whenComplete((response, failure) -> {
                 EtcdError known = errorOf(failure);
                 if (failure == null) {
                     reply.answered(response);
@@ -179,7 +179,7 @@ public final class LeaderCalls {
             CompletableFuture<byte[]> result = attempt.target.self()
                     ? method.handle(request)
                     : peers.call(attempt.target.leaderMemberId(), method.type.name(), request, timeout);
-            var unused = result.whenComplete((body, failure) -> {
+            var _ = result.whenComplete((body, failure) -> {
                 if (failure == null) {
                     response.complete(body);
                     return;

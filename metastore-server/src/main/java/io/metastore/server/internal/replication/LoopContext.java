@@ -95,7 +95,7 @@ public final class LoopContext implements Executor {
     /** Like {@link #execute}, after a delay. The shared context has no timer and does not delay the task. */
     void schedule(Runnable task, Duration delay) {
         if (executor instanceof EventLoop loop) {
-            var unused = loop.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = loop.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
         } else {
             executor.execute(task);
         }

@@ -309,7 +309,7 @@ public final class Proposer implements AutoCloseable {
      * @param nowNanos the current time on this proposer's clock
      */
     public void expire(long nowNanos) {
-        var unused = isOverloaded(); // notices the end of a gap without a write
+        var _ = isOverloaded(); // notices the end of a gap without a write
         // The queue is not ordered by age, because a command that is proposed again keeps its start time.
         for (Iterator<CommandProposal> each = pending.iterator(); each.hasNext(); ) {
             CommandProposal proposal = each.next();
@@ -453,7 +453,7 @@ public final class Proposer implements AutoCloseable {
         Duration timeout = Duration.ofNanos(timeoutNanos);
         CompletableFuture<byte[]> response = cluster.forward(
                 leader, ProposalService.IN_TERM, ProposalService.inTerm(proposal.data(), term), timeout);
-        var unused = response.whenComplete((applied, failure) -> {
+        var _ = response.whenComplete((applied, failure) -> {
             if (failure instanceof PeerException known) {
                 notProposed(proposal, known);
             }

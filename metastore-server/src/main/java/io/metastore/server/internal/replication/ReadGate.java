@@ -75,7 +75,7 @@ public final class ReadGate {
             barrier.pass(onPassed, onFailure::accept);
             return;
         }
-        var unused = upstream.catchUp().whenComplete((committed, failure) -> {
+        var _ = upstream.catchUp().whenComplete((committed, failure) -> {
             if (failure == null) {
                 barrier.pass(onPassed, onFailure::accept);
             } else {

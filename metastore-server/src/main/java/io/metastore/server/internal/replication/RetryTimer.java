@@ -32,7 +32,7 @@ public final class RetryTimer {
 
     private void schedule(Runnable step, Duration after) {
         try {
-            var unused = timer.schedule(step, after.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = timer.schedule(step, after.toNanos(), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException closing) {
             // The member retries nothing while it stops.
         }

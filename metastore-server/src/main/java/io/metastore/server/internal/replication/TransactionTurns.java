@@ -45,7 +45,7 @@ public final class TransactionTurns {
         long leader = replica.raft().leadership().leaderMemberId();
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
         Runnable endTurn = () -> {
-            var unused = call(leader, END, id, this::end);
+            var _ = call(leader, END, id, this::end);
         };
         return call(leader, TAKE, id, this::grant).exceptionally(unasked -> id).thenCompose(granted -> {
             if (granted != id) {

@@ -29,7 +29,7 @@ final class TurnQueue {
         CompletableFuture<Void> allEnded = new CompletableFuture<>();
         CompletableFuture<Void> before = last.getAndSet(allEnded);
         ends.put(id, ended);
-        var unused = ended.completeOnTimeout(null, lifetime.toNanos(), TimeUnit.NANOSECONDS)
+        var _ = ended.completeOnTimeout(null, lifetime.toNanos(), TimeUnit.NANOSECONDS)
                 .thenRun(() -> ends.remove(id))
                 .runAfterBoth(before, () -> allEnded.complete(null));
         return before.thenApply(free -> true)

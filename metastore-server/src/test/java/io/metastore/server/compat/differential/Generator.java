@@ -130,13 +130,12 @@ final class Generator {
     /** Returns a grant for a lease that outlasts the run. {@link Episodes} covers expiry. */
     private LeaseGrantRequest grant() {
         long id = random.nextInt(20) == 0 ? random.nextLong() : 1 + random.nextInt(LEASE_IDS);
-        long ttl =
-                switch (random.nextInt(12)) {
-                    case 0 -> LARGEST_TTL;
-                    case 1 -> LARGEST_TTL + 1 + random.nextInt(5);
-                    case 2 -> Long.MAX_VALUE;
-                    default -> 20_000 + random.nextInt(1_000_000);
-                };
+        long ttl = switch (random.nextInt(12)) {
+            case 0 -> LARGEST_TTL;
+            case 1 -> LARGEST_TTL + 1 + random.nextInt(5);
+            case 2 -> Long.MAX_VALUE;
+            default -> 20_000 + random.nextInt(1_000_000);
+        };
         return LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build();
     }
 

@@ -100,14 +100,13 @@ final class KvGenerator {
     }
 
     CompactionRequest compact(InferredState state) {
-        long revision =
-                switch (random.nextInt(10)) {
-                    case 0 -> state.revision() + 1 + random.nextInt(3);
-                    case 1 -> state.compacted();
-                    case 2 -> random.nextInt(3) - 1;
-                    case 3, 4 -> state.revision();
-                    default -> between(state.compacted() + 1, state.revision());
-                };
+        long revision = switch (random.nextInt(10)) {
+            case 0 -> state.revision() + 1 + random.nextInt(3);
+            case 1 -> state.compacted();
+            case 2 -> random.nextInt(3) - 1;
+            case 3, 4 -> state.revision();
+            default -> between(state.compacted() + 1, state.revision());
+        };
         while (state.mayHoldReplacedKeys(revision)) {
             revision--;
         }

@@ -226,9 +226,10 @@ final class StreamPair {
     }
 
     private static List<Integer> eventCounts(WatchRecorder recorder) {
-        return reduce(recorder, recordings -> recordings.stream()
-                .map(each -> each.events().size())
-                .toList());
+        return reduce(
+                recorder,
+                recordings ->
+                        recordings.stream().map(each -> each.events().size()).toList());
     }
 
     private void compareAll() {
@@ -271,9 +272,11 @@ final class StreamPair {
     }
 
     private static List<WatchResponse> cancelsOf(WatchRecorder recorder, Side side, int index) {
-        return reduce(recorder, recordings -> recordings.get(index).cancels().stream()
-                .map(each -> masked(each, side))
-                .toList());
+        return reduce(
+                recorder,
+                recordings -> recordings.get(index).cancels().stream()
+                        .map(each -> masked(each, side))
+                        .toList());
     }
 
     private static List<List<Event>> takeEvents(WatchRecorder recorder) {

@@ -75,12 +75,11 @@ final class UserRequests {
     }
 
     Keys.Range range() {
-        ByteString end =
-                switch (random.nextInt(8)) {
-                    case 0, 1, 2 -> ByteString.EMPTY;
-                    case 3 -> Keys.ZERO;
-                    default -> key();
-                };
+        ByteString end = switch (random.nextInt(8)) {
+            case 0, 1, 2 -> ByteString.EMPTY;
+            case 3 -> Keys.ZERO;
+            default -> key();
+        };
         return new Keys.Range(random.nextInt(20) == 0 ? Keys.ZERO : key(), end);
     }
 

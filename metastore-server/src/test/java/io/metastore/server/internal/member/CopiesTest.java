@@ -93,8 +93,10 @@ class CopiesTest extends VolumeScenario {
         assertThat(b.has("moved")).isTrue();
 
         c.launch("new");
-        Eventually.await(LocalCluster.BOUND, () -> "c runs Raft", () -> LocalCluster.get(c.metrics, "/livez")
-                .startsWith("200"));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "c runs Raft",
+                () -> LocalCluster.get(c.metrics, "/livez").startsWith("200"));
 
         assertThat(Eventually.holds(Duration.ofSeconds(3), c.started::isDone)).isFalse();
         c.kill();
@@ -114,8 +116,9 @@ class CopiesTest extends VolumeScenario {
         clone.launch("new", Map.of(Flag.INITIAL_ADVERTISE_PEER_URLS, a.peerUrl));
 
         Eventually.await(
-                LocalCluster.BOUND, () -> "the clone runs Raft", () -> LocalCluster.get(clone.metrics, "/livez")
-                        .startsWith("200"));
+                LocalCluster.BOUND,
+                () -> "the clone runs Raft",
+                () -> LocalCluster.get(clone.metrics, "/livez").startsWith("200"));
         assertThat(Eventually.holds(Duration.ofSeconds(4), clone.started::isDone))
                 .isFalse();
         clone.kill();
@@ -130,17 +133,20 @@ class CopiesTest extends VolumeScenario {
                 .addPeerURLs(new Node("c").peerUrl)
                 .build();
         a.voter().cluster().memberUpdate(two);
-        Eventually.await(LocalCluster.BOUND, () -> "c has stored both URLs", () -> Files.readString(
-                        c.dataDir().resolve("member/peers"), StandardCharsets.ISO_8859_1)
-                .contains(two.getPeerURLs(1)));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "c has stored both URLs",
+                () -> Files.readString(c.dataDir().resolve("member/peers"), StandardCharsets.ISO_8859_1)
+                        .contains(two.getPeerURLs(1)));
         c.kill();
         Node clone = c.copy();
 
         clone.launch("new", Map.of(Flag.INITIAL_ADVERTISE_PEER_URLS, c.peerUrl + "," + clone.peerUrl));
 
         Eventually.await(
-                LocalCluster.BOUND, () -> "the clone runs Raft", () -> LocalCluster.get(clone.metrics, "/livez")
-                        .startsWith("200"));
+                LocalCluster.BOUND,
+                () -> "the clone runs Raft",
+                () -> LocalCluster.get(clone.metrics, "/livez").startsWith("200"));
         assertThat(Eventually.holds(Duration.ofSeconds(3), clone.started::isDone))
                 .isFalse();
     }
@@ -287,9 +293,11 @@ class CopiesTest extends VolumeScenario {
     }
 
     private static void awaitStored(Node node, String peerUrl) {
-        Eventually.await(LocalCluster.BOUND, () -> node.name + " has stored " + peerUrl, () -> Files.readString(
-                        node.dataDir().resolve("member/peers"), StandardCharsets.ISO_8859_1)
-                .contains(peerUrl));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> node.name + " has stored " + peerUrl,
+                () -> Files.readString(node.dataDir().resolve("member/peers"), StandardCharsets.ISO_8859_1)
+                        .contains(peerUrl));
     }
 
     private void update(long id, String url) throws Exception {

@@ -132,8 +132,10 @@ class FoundingBesideBackupTest extends VolumeScenario {
 
             a.launch("new", backup);
             try {
-                Eventually.await(LocalCluster.BOUND, () -> "the log names the cause: " + logged, () -> logged.stream()
-                        .anyMatch(line -> line.contains("cannot read the backup")));
+                Eventually.await(
+                        LocalCluster.BOUND,
+                        () -> "the log names the cause: " + logged,
+                        () -> logged.stream().anyMatch(line -> line.contains("cannot read the backup")));
                 assertThat(a.started).isNotDone();
 
                 s3.rule = (exchange, key) -> 0;
@@ -157,8 +159,10 @@ class FoundingBesideBackupTest extends VolumeScenario {
     }
 
     private void awaitRestoreAdvice() {
-        Eventually.await(LocalCluster.BOUND, () -> "the log names the restore: " + logged, () -> logged.stream()
-                .anyMatch(line -> line.contains("metastore snapshot restore")));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "the log names the restore: " + logged,
+                () -> logged.stream().anyMatch(line -> line.contains("metastore snapshot restore")));
         assertThat(initial).noneMatch(node -> node.started.isDone());
     }
 }

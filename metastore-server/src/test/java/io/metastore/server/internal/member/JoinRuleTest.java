@@ -19,8 +19,10 @@ class JoinRuleTest {
 
     @Test
     void newNameIsRefused() {
-        assertThat(join("d")).isInstanceOfSatisfying(JoinRule.Refuse.class, refusal -> assertThat(refusal.reason())
-                .contains("etcdctl member add"));
+        assertThat(join("d"))
+                .isInstanceOfSatisfying(
+                        JoinRule.Refuse.class,
+                        refusal -> assertThat(refusal.reason()).contains("etcdctl member add"));
     }
 
     @Test

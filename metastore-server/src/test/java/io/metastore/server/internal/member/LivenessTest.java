@@ -112,11 +112,14 @@ class LivenessTest {
             onLeader(leader -> leader.cluster().memberUpdate(request));
             Path dataDir = directory.resolve(member.name().equals("m1") ? "m2" : "m1");
             Identity reader = new Identity(member.status().getHeader().getClusterId(), 0);
-            Eventually.await(LocalCluster.BOUND, () -> dataDir + " has " + url, () -> PeerUrlFile.in(dataDir, reader)
-                    .peers()
-                    .get(0)
-                    .peerUrls()
-                    .contains(url));
+            Eventually.await(
+                    LocalCluster.BOUND,
+                    () -> dataDir + " has " + url,
+                    () -> PeerUrlFile.in(dataDir, reader)
+                            .peers()
+                            .get(0)
+                            .peerUrls()
+                            .contains(url));
         }
         // As after a crash before the flush: the log has the new URLs, the state has the old ones.
         for (String name : names) {

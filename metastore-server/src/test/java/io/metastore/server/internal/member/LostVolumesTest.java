@@ -48,8 +48,10 @@ class LostVolumesTest extends VolumeScenario {
 
         c.launch("new");
 
-        Eventually.await(LocalCluster.BOUND, () -> "a has met c", () -> !a.poll(MembersRequest.getDefaultInstance())
-                .getNoData());
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "a has met c",
+                () -> !a.poll(MembersRequest.getDefaultInstance()).getNoData());
         assertThat(List.of(a, b, c)).noneMatch(node -> node.started.isDone());
     }
 
@@ -225,8 +227,10 @@ class LostVolumesTest extends VolumeScenario {
     void onlyInitialMemberRejoinsThroughMembersThatWereAddedLater() throws Exception {
         initial = List.of(a);
         b.launch("auto");
-        Eventually.await(LocalCluster.BOUND, () -> "b is alive", () -> LocalCluster.get(b.metrics, "/livez")
-                .startsWith("200"));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "b is alive",
+                () -> LocalCluster.get(b.metrics, "/livez").startsWith("200"));
         assertThat(LocalCluster.get(b.metrics, "/readyz")).startsWith("503 waiting to found or join");
         c.launch("auto");
         a.launch("auto").put("old");
@@ -255,8 +259,10 @@ class LostVolumesTest extends VolumeScenario {
                         .build());
 
         c.wipe().launch("auto");
-        Eventually.await(LocalCluster.BOUND, () -> "c is ready", () -> LocalCluster.get(c.metrics, "/readyz")
-                .startsWith("200"));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "c is ready",
+                () -> LocalCluster.get(c.metrics, "/readyz").startsWith("200"));
         a.kill();
 
         c.put("with b alone");

@@ -270,8 +270,9 @@ class MemberLifeTest {
         cluster.world.network.unanswered.clear();
         cluster.world.rounds(15); // a minute
 
-        assertThat(cluster.world.network.unanswered.values()).singleElement().satisfies(polls -> assertThat(polls)
-                .isBetween(4, 6));
+        assertThat(cluster.world.network.unanswered.values())
+                .singleElement()
+                .satisfies(polls -> assertThat(polls).isBetween(4, 6));
     }
 
     // When two clusters meet

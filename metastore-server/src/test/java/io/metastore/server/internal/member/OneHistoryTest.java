@@ -109,9 +109,11 @@ class OneHistoryTest extends VolumeScenario {
         startAll("new");
         long id = a.voter().id();
         a.kill();
-        Eventually.answer(LocalCluster.BOUND, () -> b.voter()
-                .cluster()
-                .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build()));
+        Eventually.answer(
+                LocalCluster.BOUND,
+                () -> b.voter()
+                        .cluster()
+                        .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build()));
         c.put("without a");
         Stream.of(b, c).forEach(Node::kill);
         a.launch("new", FORCE).put("forced");
@@ -120,8 +122,10 @@ class OneHistoryTest extends VolumeScenario {
         if (survivorServes) {
             a.launch("new").voter();
             Stream.of(b, c).forEach(node -> node.launch("new"));
-            Eventually.await(LocalCluster.BOUND, () -> "the old cluster exits or refuses writes", () -> Stream.of(b, c)
-                    .anyMatch(node -> node.isMarked("superseded") || hasAlarm(node)));
+            Eventually.await(
+                    LocalCluster.BOUND,
+                    () -> "the old cluster exits or refuses writes",
+                    () -> Stream.of(b, c).anyMatch(node -> node.isMarked("superseded") || hasAlarm(node)));
         } else {
             Stream.of(b, c).forEach(node -> node.launch("new"));
             b.put("served");
@@ -155,9 +159,10 @@ class OneHistoryTest extends VolumeScenario {
 
         for (Node node : initial) {
             LocalMember member = node.voter();
-            Eventually.await(LocalCluster.BOUND, () -> node.name + " has the alarm", () -> !member.status()
-                    .getErrorsList()
-                    .isEmpty());
+            Eventually.await(
+                    LocalCluster.BOUND,
+                    () -> node.name + " has the alarm",
+                    () -> !member.status().getErrorsList().isEmpty());
             assertThatThrownBy(() -> member.put("refused")).hasMessageContaining(EtcdError.CORRUPT.text());
             assertThat(node.has("on a")).isEqualTo(node == a);
             assertThat(node.isMarked("superseded")).isFalse();
@@ -229,8 +234,10 @@ class OneHistoryTest extends VolumeScenario {
         c.launch("auto", FORCE).assertRefused("other members are running [a]");
         a.kill();
         c.launch("auto", FORCE);
-        Eventually.await(LocalCluster.BOUND, () -> "c runs Raft", () -> LocalCluster.get(c.metrics, "/livez")
-                .startsWith("200"));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "c runs Raft",
+                () -> LocalCluster.get(c.metrics, "/livez").startsWith("200"));
         Stream.of(a, b).forEach(node -> node.launch("auto"));
 
         assertThat(c.has("acknowledged")).isTrue();
@@ -275,15 +282,19 @@ class OneHistoryTest extends VolumeScenario {
         b.launch("auto", FORCE).voter();
         a.launch("auto").put("joint");
         c.launch("auto").put("final");
-        Eventually.await(LocalCluster.BOUND, () -> "c is ready", () -> LocalCluster.get(c.metrics, "/readyz")
-                .startsWith("200"));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "c is ready",
+                () -> LocalCluster.get(c.metrics, "/readyz").startsWith("200"));
         b.kill();
         a.put("without b");
         Stream.of(a, c).forEach(Node::kill);
 
         b.launch("auto", FORCE);
-        Eventually.await(LocalCluster.BOUND, () -> "b runs Raft", () -> LocalCluster.get(b.metrics, "/livez")
-                .startsWith("200"));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "b runs Raft",
+                () -> LocalCluster.get(b.metrics, "/livez").startsWith("200"));
         Stream.of(a, c).forEach(node -> node.launch("auto"));
 
         for (Node node : initial) {

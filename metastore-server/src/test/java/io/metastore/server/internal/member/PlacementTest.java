@@ -67,8 +67,9 @@ class PlacementTest {
     @Test
     void callsItselfACopyWhileTheOriginalRuns() {
         assertThat(after(Map.of(url(C), serving(C))))
-                .isInstanceOfSatisfying(Poll.class, poll -> assertThat(poll.reason())
-                        .contains("this server is a copy", "--force-new-cluster"));
+                .isInstanceOfSatisfying(
+                        Poll.class,
+                        poll -> assertThat(poll.reason()).contains("this server is a copy", "--force-new-cluster"));
     }
 
     @Test
@@ -91,8 +92,9 @@ class PlacementTest {
 
         placement.metOldBuild(7);
         assertThat(placement.guardForce(CLAIMS, List.of()))
-                .isInstanceOfSatisfying(BootstrapStep.Exit.class, exit -> assertThat(exit.reason())
-                        .contains("cannot force", "stop all members, upgrade them"));
+                .isInstanceOfSatisfying(
+                        BootstrapStep.Exit.class,
+                        exit -> assertThat(exit.reason()).contains("cannot force", "stop all members, upgrade them"));
     }
 
     private static Member member(long id) {

@@ -171,8 +171,9 @@ final class SimulatedOutcomes {
 
     private static boolean hasMemberAtInitialUrl(SimulatedPod pod) {
         return pod.listedNamespace.equals(pod.namespace)
-                && pod.volume.members().stream().anyMatch(member -> pod.process.flags.initial().stream()
-                        .anyMatch(initial -> BootstrapFlags.overlap(initial, member)));
+                && pod.volume.members().stream()
+                        .anyMatch(member -> pod.process.flags.initial().stream()
+                                .anyMatch(initial -> BootstrapFlags.overlap(initial, member)));
     }
 
     private boolean isReached(SimulatedPod pod) {

@@ -187,15 +187,17 @@ abstract class VolumeScenario {
         }
 
         MembersResponse poll(MembersRequest request) throws Exception {
-            return Eventually.answer(LocalCluster.BOUND, () -> PeerDiscovery.askAll(
-                            new PeerDialer(PeerClientTls.load(TlsConfig.NONE), null),
-                            List.of(URI.create(peerUrl)),
-                            request,
-                            LocalCluster.BOUND,
-                            failure -> {})
-                    .values()
-                    .iterator()
-                    .next());
+            return Eventually.answer(
+                    LocalCluster.BOUND,
+                    () -> PeerDiscovery.askAll(
+                                    new PeerDialer(PeerClientTls.load(TlsConfig.NONE), null),
+                                    List.of(URI.create(peerUrl)),
+                                    request,
+                                    LocalCluster.BOUND,
+                                    failure -> {})
+                            .values()
+                            .iterator()
+                            .next());
         }
     }
 

@@ -229,9 +229,11 @@ class ProposerTest {
 
     private static void assertFailsWith(EtcdError error, CompletableFuture<?> request) {
         assertThat(request).isDone();
-        assertThatThrownBy(request::join).cause().isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(
-                        failure.error())
-                .isEqualTo(error));
+        assertThatThrownBy(request::join)
+                .cause()
+                .isInstanceOfSatisfying(
+                        EtcdException.class,
+                        failure -> assertThat(failure.error()).isEqualTo(error));
     }
 
     /** Stands in for the member's clock and timer thread. */

@@ -93,8 +93,9 @@ class ProposerWithRaftTest {
 
                 assertThatThrownBy(outcome::get)
                         .cause()
-                        .isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(failure.error())
-                                .isEqualTo(EtcdError.TIMEOUT));
+                        .isInstanceOfSatisfying(
+                                EtcdException.class,
+                                failure -> assertThat(failure.error()).isEqualTo(EtcdError.TIMEOUT));
             }
         }
     }
@@ -110,9 +111,11 @@ class ProposerWithRaftTest {
             raft.close();
 
             CompletableFuture<Outcome> outcome = proposer.submit(new Command.RemoveMember(OFFLINE_PEER));
-            assertThatThrownBy(outcome::get).cause().isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(
-                            failure.error())
-                    .isEqualTo(EtcdError.STOPPED));
+            assertThatThrownBy(outcome::get)
+                    .cause()
+                    .isInstanceOfSatisfying(
+                            EtcdException.class,
+                            failure -> assertThat(failure.error()).isEqualTo(EtcdError.STOPPED));
         }
     }
 }

@@ -144,6 +144,7 @@ public abstract class BidiStream<Q, R> {
         return invoker.discardIfStale(token, failure);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     public final boolean hasCurrentToken() {
         return token == invoker.token();
     }

@@ -168,7 +168,7 @@ public final class ClientRuntime implements AutoCloseable {
     @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
     public void awaitAtClose(CompletableFuture<Void> revocation) {
         revocations.add(revocation);
-        var unused = revocation.thenRun(() -> revocations.remove(revocation));
+        var _ = revocation.thenRun(() -> revocations.remove(revocation));
     }
 
     /** Rejects new requests, takes lock waiters out of their queues, and waits for the revocations in flight. */
@@ -202,7 +202,7 @@ public final class ClientRuntime implements AutoCloseable {
         long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
         for (ExecutorService pool :
                 List.of(timer.executor(), streams, watchListeners, listeners, losses, callbacks, overflow)) {
-            var unused = Uninterruptibles.awaitTerminationUninterruptibly(
+            var _ = Uninterruptibles.awaitTerminationUninterruptibly(
                     pool, deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
         }
     }

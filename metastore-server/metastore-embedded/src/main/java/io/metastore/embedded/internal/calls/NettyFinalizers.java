@@ -14,7 +14,7 @@ final class NettyFinalizers {
         for (String name : NEEDED) {
             try {
                 Class.forName(name, false, NettyFinalizers.class.getClassLoader());
-            } catch (ClassNotFoundException | LinkageError unused) {
+            } catch (ClassNotFoundException | LinkageError _) {
                 // Without Flight Recorder, Netty does not use its event classes either.
             }
         }

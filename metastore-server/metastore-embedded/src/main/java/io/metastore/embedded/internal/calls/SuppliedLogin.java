@@ -49,6 +49,7 @@ public final class SuppliedLogin implements Login.RotatingSource {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public CompletableFuture<Boolean> hasAnotherUser(Invoker invoker) {
         CompletableFuture<Boolean> check = new CompletableFuture<>();
         CompletableFuture<Boolean> shared = requireNonNull(

@@ -54,7 +54,7 @@ final class Revocations {
             awaited.complete(null);
         } else if (!awaited.isDone()) {
             var next = timer.schedule(left, () -> check(awaited));
-            var unused = awaited.thenRun(() -> next.cancel(false));
+            var _ = awaited.thenRun(() -> next.cancel(false));
         }
     }
 

@@ -166,7 +166,7 @@ public final class Candidate implements Leadership, Futures.Releasable {
                         return opened.whenClosedInternally();
                     })
                     .whenComplete((closed, failure) -> {
-                        var unused = failure == null ? deleted.complete(null) : deleted.completeExceptionally(failure);
+                        var _ = failure == null ? deleted.complete(null) : deleted.completeExceptionally(failure);
                     });
         }
         return deleted;

@@ -49,6 +49,6 @@ final class ClassPreloader {
     }
 
     private static void link(Class<?> type) {
-        var unused = type.getConstructors();
+        var _ = type.getConstructors();
     }
 }

@@ -140,7 +140,7 @@ final class Attempt implements Transaction {
             case PUT -> writes.put(write.key(), Optional.of(entryOf(write)));
             case DELETE -> writes.put(write.key(), Optional.empty());
             case DELETE_PREFIX -> {
-                var unused = Keys.encode(write.key()); // rejects the empty prefix
+                var _ = Keys.encode(write.key()); // rejects the empty prefix
                 getPrefix(write.key()).forEach(entry -> writes.put(entry.key(), Optional.empty()));
             }
         }

@@ -82,7 +82,7 @@ final class CommitMarkers {
 
     private CompletableFuture<GrantedLease> grant(Rpc rpc) {
         return leases.grantReserved(rpc.repeatable(), TTL).thenApply(lease -> {
-            var unused = lease.lifetime().whenComplete((lost, closed) -> lease.release());
+            var _ = lease.lifetime().whenComplete((lost, closed) -> lease.release());
             lease.keepAlive();
             return lease;
         });
@@ -114,7 +114,7 @@ final class CommitMarkers {
                 return;
             }
         }
-        var unused = pool.lease.thenAccept(GrantedLease::release);
+        var _ = pool.lease.thenAccept(GrantedLease::release);
     }
 
     private CommitMarker take(Rpc rpc, Pool pool) {

@@ -121,7 +121,7 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
         // Each batch queues for a thread again, so that busy watches cannot keep all threads.
         ExecutionSequencer inOrder = ExecutionSequencer.create();
         this.deliveries = task -> {
-            var unused = inOrder.submit(Executors.callable(task), threads);
+            var _ = inOrder.submit(Executors.callable(task), threads);
         };
         this.lifetime = rpc.runtime().newLifetime();
         this.group = groups.assign(keys, lifetime);

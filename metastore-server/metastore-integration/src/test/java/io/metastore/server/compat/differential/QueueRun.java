@@ -99,9 +99,12 @@ final class QueueRun {
                 ? campaign.getValue()
                 : own.map(KeyValue::getValue).orElse(ByteString.EMPTY);
         for (Side side : List.of(run.first(), run.second())) {
-            Eventually.await(BOUND, () -> side.name() + " queues " + key.toStringUtf8(), () -> at(side, key)
-                    .filter(queued -> queued.getValue().equals(value))
-                    .isPresent());
+            Eventually.await(
+                    BOUND,
+                    () -> side.name() + " queues " + key.toStringUtf8(),
+                    () -> at(side, key)
+                            .filter(queued -> queued.getValue().equals(value))
+                            .isPresent());
         }
         waiting.add(new Waiting(
                 rpc, name, key, at(run.first(), key).orElseThrow().getCreateRevision(), caller, first, second));
@@ -128,8 +131,10 @@ final class QueueRun {
         one.caller().cancel(null);
         waiting.remove(one);
         for (Side side : List.of(run.first(), run.second())) {
-            Eventually.await(BOUND, () -> side.name() + " drops " + one.key().toStringUtf8(), () -> at(side, one.key())
-                    .isEmpty());
+            Eventually.await(
+                    BOUND,
+                    () -> side.name() + " drops " + one.key().toStringUtf8(),
+                    () -> at(side, one.key()).isEmpty());
         }
     }
 

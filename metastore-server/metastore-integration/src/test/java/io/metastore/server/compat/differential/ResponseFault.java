@@ -80,41 +80,64 @@ final class ResponseFault {
 
     private static List<ResponseFault> kvFaults() {
         return List.of(
-                of("count + 1", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
-                        .setCount(range.getCount() + 1)
-                        .build()),
-                of("more flipped", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
-                        .setMore(!range.getMore())
-                        .build()),
-                of("last key missing", RangeResponse.class, range -> range.getKvsCount() > 0, range -> range.toBuilder()
-                        .removeKvs(range.getKvsCount() - 1)
-                        .build()),
+                of(
+                        "count + 1",
+                        RangeResponse.class,
+                        ResponseFault::any,
+                        range ->
+                                range.toBuilder().setCount(range.getCount() + 1).build()),
+                of(
+                        "more flipped",
+                        RangeResponse.class,
+                        ResponseFault::any,
+                        range -> range.toBuilder().setMore(!range.getMore()).build()),
+                of(
+                        "last key missing",
+                        RangeResponse.class,
+                        range -> range.getKvsCount() > 0,
+                        range -> range.toBuilder()
+                                .removeKvs(range.getKvsCount() - 1)
+                                .build()),
                 of(
                         "first and last key swapped",
                         RangeResponse.class,
                         range -> range.getKvsCount() > 1,
                         ResponseFault::swapped),
-                kv("value changed", kv -> kv.toBuilder()
-                        .setValue(kv.getValue().concat(ByteString.copyFromUtf8("!")))
-                        .build()),
+                kv(
+                        "value changed",
+                        kv -> kv.toBuilder()
+                                .setValue(kv.getValue().concat(ByteString.copyFromUtf8("!")))
+                                .build()),
                 kv(
                         "version + 1",
                         kv -> kv.toBuilder().setVersion(kv.getVersion() + 1).build()),
-                kv("create revision - 1", kv -> kv.toBuilder()
-                        .setCreateRevision(kv.getCreateRevision() - 1)
-                        .build()),
-                kv("mod revision + 1", kv -> kv.toBuilder()
-                        .setModRevision(kv.getModRevision() + 1)
-                        .build()),
+                kv(
+                        "create revision - 1",
+                        kv -> kv.toBuilder()
+                                .setCreateRevision(kv.getCreateRevision() - 1)
+                                .build()),
+                kv(
+                        "mod revision + 1",
+                        kv -> kv.toBuilder()
+                                .setModRevision(kv.getModRevision() + 1)
+                                .build()),
                 kv(
                         "lease added",
                         kv -> kv.toBuilder().setLease(kv.getLease() + 7).build()),
-                of("header revision + 1", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
-                        .setHeader(later(range.getHeader()))
-                        .build()),
-                of("cluster id changed", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
-                        .setHeader(range.getHeader().toBuilder().setClusterId(5))
-                        .build()),
+                of(
+                        "header revision + 1",
+                        RangeResponse.class,
+                        ResponseFault::any,
+                        range -> range.toBuilder()
+                                .setHeader(later(range.getHeader()))
+                                .build()),
+                of(
+                        "cluster id changed",
+                        RangeResponse.class,
+                        ResponseFault::any,
+                        range -> range.toBuilder()
+                                .setHeader(range.getHeader().toBuilder().setClusterId(5))
+                                .build()),
                 of(
                         "stream chunk without keys",
                         RangeStreamResponse.class,
@@ -124,22 +147,32 @@ final class ResponseFault {
                                         .clearKvs()
                                         .setMore(true))
                                 .build()),
-                of("prev_kv missing", PutResponse.class, PutResponse::hasPrevKv, put -> put.toBuilder()
-                        .clearPrevKv()
-                        .build()),
-                of("header revision of put + 1", PutResponse.class, ResponseFault::any, put -> put.toBuilder()
-                        .setHeader(later(put.getHeader()))
-                        .build()),
-                of("deleted + 1", DeleteRangeResponse.class, ResponseFault::any, delete -> delete.toBuilder()
-                        .setDeleted(delete.getDeleted() + 1)
-                        .build()));
+                of(
+                        "prev_kv missing",
+                        PutResponse.class,
+                        PutResponse::hasPrevKv,
+                        put -> put.toBuilder().clearPrevKv().build()),
+                of(
+                        "header revision of put + 1",
+                        PutResponse.class,
+                        ResponseFault::any,
+                        put -> put.toBuilder().setHeader(later(put.getHeader())).build()),
+                of(
+                        "deleted + 1",
+                        DeleteRangeResponse.class,
+                        ResponseFault::any,
+                        delete -> delete.toBuilder()
+                                .setDeleted(delete.getDeleted() + 1)
+                                .build()));
     }
 
     private static List<ResponseFault> txnFaults() {
         return List.of(
-                of("succeeded flipped", TxnResponse.class, ResponseFault::any, txn -> txn.toBuilder()
-                        .setSucceeded(!txn.getSucceeded())
-                        .build()),
+                of(
+                        "succeeded flipped",
+                        TxnResponse.class,
+                        ResponseFault::any,
+                        txn -> txn.toBuilder().setSucceeded(!txn.getSucceeded()).build()),
                 of(
                         "last response missing",
                         TxnResponse.class,
@@ -164,12 +197,16 @@ final class ResponseFault {
 
     private static List<ResponseFault> leaseFaults() {
         return List.of(
-                of("granted ttl + 1", LeaseGrantResponse.class, ResponseFault::any, grant -> grant.toBuilder()
-                        .setTTL(grant.getTTL() + 1)
-                        .build()),
-                of("kept alive ttl - 1", LeaseKeepAliveResponse.class, ResponseFault::any, alive -> alive.toBuilder()
-                        .setTTL(alive.getTTL() - 1)
-                        .build()),
+                of(
+                        "granted ttl + 1",
+                        LeaseGrantResponse.class,
+                        ResponseFault::any,
+                        grant -> grant.toBuilder().setTTL(grant.getTTL() + 1).build()),
+                of(
+                        "kept alive ttl - 1",
+                        LeaseKeepAliveResponse.class,
+                        ResponseFault::any,
+                        alive -> alive.toBuilder().setTTL(alive.getTTL() - 1).build()),
                 of(
                         "remaining ttl - 10",
                         LeaseTimeToLiveResponse.class,
@@ -197,18 +234,28 @@ final class ResponseFault {
 
     private static List<ResponseFault> serverFaults() {
         return List.of(
-                of("hash changed", HashKVResponse.class, ResponseFault::any, hash -> hash.toBuilder()
-                        .setHash(hash.getHash() ^ 1)
-                        .build()),
-                of("compact revision of hash", HashKVResponse.class, ResponseFault::any, hash -> hash.toBuilder()
-                        .setCompactRevision(hash.getCompactRevision() + 1)
-                        .build()),
-                of("no storage version", StatusResponse.class, ResponseFault::any, status -> status.toBuilder()
-                        .clearStorageVersion()
-                        .build()),
-                of("empty database", StatusResponse.class, ResponseFault::any, status -> status.toBuilder()
-                        .clearDbSizeInUse()
-                        .build()),
+                of(
+                        "hash changed",
+                        HashKVResponse.class,
+                        ResponseFault::any,
+                        hash -> hash.toBuilder().setHash(hash.getHash() ^ 1).build()),
+                of(
+                        "compact revision of hash",
+                        HashKVResponse.class,
+                        ResponseFault::any,
+                        hash -> hash.toBuilder()
+                                .setCompactRevision(hash.getCompactRevision() + 1)
+                                .build()),
+                of(
+                        "no storage version",
+                        StatusResponse.class,
+                        ResponseFault::any,
+                        status -> status.toBuilder().clearStorageVersion().build()),
+                of(
+                        "empty database",
+                        StatusResponse.class,
+                        ResponseFault::any,
+                        status -> status.toBuilder().clearDbSizeInUse().build()),
                 of("member renamed", MemberListResponse.class, ResponseFault::any, list -> {
                     MemberListResponse.Builder changed = list.toBuilder();
                     changed.getMembersBuilder(0).setName("other");
@@ -300,13 +347,18 @@ final class ResponseFault {
 
     private static ResponseFault event(String name, Function<WatchResponse.Builder, WatchResponse.Builder> change) {
         return of(
-                name, WatchResponse.class, watch -> watch.getEventsCount() > 0, watch -> change.apply(watch.toBuilder())
-                        .build());
+                name,
+                WatchResponse.class,
+                watch -> watch.getEventsCount() > 0,
+                watch -> change.apply(watch.toBuilder()).build());
     }
 
     private static ResponseFault kv(String name, Function<KeyValue, KeyValue> change) {
         return of(
-                "key-value: " + name, RangeResponse.class, range -> range.getKvsCount() > 0, range -> range.toBuilder()
+                "key-value: " + name,
+                RangeResponse.class,
+                range -> range.getKvsCount() > 0,
+                range -> range.toBuilder()
                         .setKvs(0, change.apply(range.getKvs(0)))
                         .build());
     }

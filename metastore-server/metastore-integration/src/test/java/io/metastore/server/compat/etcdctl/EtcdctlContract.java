@@ -277,9 +277,11 @@ abstract class EtcdctlContract {
                 from.start(List.of("make-mirror", "--prefix=m/", "--dest-prefix=copy/", to.endpoint()));
         from.run("", List.of("put", "m/2", "after"));
 
-        assertThat(Eventually.holds(BOUND, () -> copy.run("", List.of("get", "copy/", "--prefix"))
-                        .out()
-                        .equals("copy/1\nbefore\ncopy/2\nafter\n")))
+        assertThat(Eventually.holds(
+                        BOUND,
+                        () -> copy.run("", List.of("get", "copy/", "--prefix"))
+                                .out()
+                                .equals("copy/1\nbefore\ncopy/2\nafter\n")))
                 .isTrue();
         mirror.stop();
     }
@@ -479,7 +481,8 @@ abstract class EtcdctlContract {
 
     private static boolean keys(Shell shell, String prefix, int count) {
         return Eventually.holds(
-                BOUND, () -> shell.run("", List.of("get", prefix, "--prefix", "--count-only", "-w", "fields"))
+                BOUND,
+                () -> shell.run("", List.of("get", prefix, "--prefix", "--count-only", "-w", "fields"))
                         .out()
                         .contains("\"Count\" : " + count));
     }

@@ -63,9 +63,10 @@ final class JsonAnswers {
         text = TTL.matcher(text).replaceAll("\"TTL\":\"_\"");
         text = ID.matcher(text).replaceAll("\"$1\":\"_\"");
         text = HASH.matcher(text).replaceAll("\"hash\":_}");
-        text = KEYS.matcher(text).replaceAll(keys -> Stream.of(keys.group(1).split(",", -1))
-                .sorted()
-                .collect(Collectors.joining(",", "\"keys\":[", "]")));
+        text = KEYS.matcher(text)
+                .replaceAll(keys -> Stream.of(keys.group(1).split(",", -1))
+                        .sorted()
+                        .collect(Collectors.joining(",", "\"keys\":[", "]")));
         return text.replaceAll("127\\.0\\.0\\.1:\\d+", "_");
     }
 

@@ -325,14 +325,13 @@ final class JsonRequests {
     }
 
     private String compare() {
-        String value =
-                switch (random.nextInt(5)) {
-                    case 0 -> field("version", number(random.nextInt(3)));
-                    case 1 -> field("create_revision", number(nearRevision()));
-                    case 2 -> field("mod_revision", number(nearRevision()));
-                    case 3 -> field("value", base64("v" + random.nextInt(1_000)));
-                    default -> field("lease", number(lease1()));
-                };
+        String value = switch (random.nextInt(5)) {
+            case 0 -> field("version", number(random.nextInt(3)));
+            case 1 -> field("create_revision", number(nearRevision()));
+            case 2 -> field("mod_revision", number(nearRevision()));
+            case 3 -> field("value", base64("v" + random.nextInt(1_000)));
+            default -> field("lease", number(lease1()));
+        };
         return object(
                 field("key", key()),
                 value,
@@ -358,23 +357,22 @@ final class JsonRequests {
             return valid;
         }
         int at = random.nextInt(body.length);
-        byte[] changed =
-                switch (random.nextInt(4)) {
-                    case 0 -> java.util.Arrays.copyOf(body, at);
-                    case 1 -> {
-                        body[at] = (byte) pick("{", "}", "[", "]", ",", ":", "\"", "\\", "0", "-", "x", "\n", "\u0001")
-                                .charAt(0);
-                        yield body;
-                    }
-                    case 2 -> {
-                        body[at] = (byte) random.nextInt();
-                        yield body;
-                    }
-                    default ->
-                        bytes(new String(body, 0, at, UTF_8)
-                                + pick("null", "1e3", "\"\\ud800\"", "{}", "[", "  ")
-                                + new String(body, at, body.length - at, UTF_8));
-                };
+        byte[] changed = switch (random.nextInt(4)) {
+            case 0 -> java.util.Arrays.copyOf(body, at);
+            case 1 -> {
+                body[at] = (byte) pick("{", "}", "[", "]", ",", ":", "\"", "\\", "0", "-", "x", "\n", "\u0001")
+                        .charAt(0);
+                yield body;
+            }
+            case 2 -> {
+                body[at] = (byte) random.nextInt();
+                yield body;
+            }
+            default ->
+                bytes(new String(body, 0, at, UTF_8)
+                        + pick("null", "1e3", "\"\\ud800\"", "{}", "[", "  ")
+                        + new String(body, at, body.length - at, UTF_8));
+        };
         return new Request("POST", valid.path(), valid.headers(), changed);
     }
 

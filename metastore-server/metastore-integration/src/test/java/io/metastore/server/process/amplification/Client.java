@@ -135,8 +135,11 @@ final class Client implements AutoCloseable {
     }
 
     void compact(long revision) {
-        once(Status.Code.OUT_OF_RANGE, () -> kv().compact(
-                        CompactionRequest.newBuilder().setRevision(revision).build()));
+        once(
+                Status.Code.OUT_OF_RANGE,
+                () -> kv().compact(CompactionRequest.newBuilder()
+                        .setRevision(revision)
+                        .build()));
     }
 
     /** Returns the current revision, once the member has caught up. */

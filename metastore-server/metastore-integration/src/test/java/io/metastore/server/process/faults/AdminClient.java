@@ -49,11 +49,13 @@ record AdminClient(ProcessMember endpoint) {
     }
 
     void remove(ProcessMember leaving) {
-        retry("remove " + leaving.memberName(), channel -> find(channel, leaving)
-                .ifPresent(member -> cluster(channel)
-                        .memberRemove(MemberRemoveRequest.newBuilder()
-                                .setID(member.getID())
-                                .build())));
+        retry(
+                "remove " + leaving.memberName(),
+                channel -> find(channel, leaving)
+                        .ifPresent(member -> cluster(channel)
+                                .memberRemove(MemberRemoveRequest.newBuilder()
+                                        .setID(member.getID())
+                                        .build())));
     }
 
     /** Returns once the member is a voter and has applied all committed entries. */
@@ -63,11 +65,13 @@ record AdminClient(ProcessMember endpoint) {
 
     /** Puts a key without recording the call. Use it only on clusters without a {@link ClusterLoad}. */
     void put(String key) {
-        retry("put " + key, channel -> KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build()));
+        retry(
+                "put " + key,
+                channel -> KVGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .put(PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8(key))
+                                .build()));
     }
 
     private void retry(String action, Consumer<Channel> attempt) {

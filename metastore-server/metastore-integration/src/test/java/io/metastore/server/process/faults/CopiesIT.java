@@ -70,8 +70,10 @@ class CopiesIT {
                 forced.runBy(forced.program().withFlags("--force-new-cluster"));
                 forced.start();
                 for (ProcessMember copy : all.members()) {
-                    Eventually.await(FaultContext.WORK_TIMEOUT, copy::logTail, () -> copy.log()
-                            .contains(WAITING));
+                    Eventually.await(
+                            FaultContext.WORK_TIMEOUT,
+                            copy::logTail,
+                            () -> copy.log().contains(WAITING));
                 }
                 ManagedChannel toCopy = forced.channel();
                 put(toCopy, "copy");

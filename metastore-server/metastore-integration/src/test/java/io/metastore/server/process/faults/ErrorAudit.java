@@ -50,9 +50,9 @@ final class ErrorAudit implements AutoCloseable {
         this.sessions = IntStream.range(0, policy == ErrorPolicy.ANY ? 0 : members.size())
                 .mapToObj(member -> new SessionClients(member, load))
                 .toList();
-        this.stalls =
-                new MachineStalls(directory.resolve("stalls"), members.stream().anyMatch(member -> member.condition()
-                        .isSlow()));
+        this.stalls = new MachineStalls(
+                directory.resolve("stalls"),
+                members.stream().anyMatch(member -> member.condition().isSlow()));
         outages.add(new Outage("the start", all, Long.MIN_VALUE, OPEN));
     }
 
@@ -144,8 +144,10 @@ final class ErrorAudit implements AutoCloseable {
             await("a write", () -> sessions.stream().allMatch(clients -> clients.servedSince(now)));
         }
         sessions.forEach(SessionClients::stop);
-        Eventually.await(FaultContext.WORK_TIMEOUT, () -> "the session clients exit", () -> sessions.stream()
-                .allMatch(SessionClients::hasExited));
+        Eventually.await(
+                FaultContext.WORK_TIMEOUT,
+                () -> "the session clients exit",
+                () -> sessions.stream().allMatch(SessionClients::hasExited));
         for (SessionClients clients : sessions) {
             if (!clients.lostLeases().isEmpty()) {
                 violations.add(new Violation(

@@ -54,8 +54,8 @@ final class FaultReport {
         round.callsByWorkload.forEach((workload, outcomes) -> merge(callsByWorkload, workload, outcomes));
         addErrors(round.errors);
         round.checks.forEach(this::addChecks);
-        round.violations.forEach(
-                found -> violations.add(new Violation(found.rule(), "seed %d: %s".formatted(seed, found.detail()))));
+        round.violations.forEach(found ->
+                violations.add(new Violation(found.rule(), "seed %d: %s".formatted(seed, found.detail()))));
     }
 
     /** Records a fault whose effect was verified. */

@@ -115,8 +115,12 @@ final class NetworkFaults {
     String whileCut(FaultStep step, Collection<Link> links, Supplier<String> action) {
         network.set(links, step.reset() ? Link.State.CUT : Link.State.HELD, Duration.ZERO);
         Map<Link, Link.Counts> before = counts(links);
-        Eventually.await(FaultContext.EFFECT_TIMEOUT, () -> step + " blocks traffic", () -> links.stream()
-                .anyMatch(link -> link.counts().stopped() > before.get(link).stopped()));
+        Eventually.await(
+                FaultContext.EFFECT_TIMEOUT,
+                () -> step + " blocks traffic",
+                () -> links.stream()
+                        .anyMatch(link ->
+                                link.counts().stopped() > before.get(link).stopped()));
         String observed = action.get();
         before.forEach((link, counts) ->
                 FaultContext.require(link.counts().passed() == counts.passed(), step, "bytes passed on " + link));

@@ -61,8 +61,10 @@ final class OfflineCorruptionFaults {
 
     String flipInState(FaultStep step, int victim) {
         Path state = context.member(victim).dataDir().resolve("member/state");
-        Eventually.await(FaultContext.WORK_TIMEOUT, () -> step + ": tables in " + state, () -> !StateBits.tables(state)
-                .isEmpty());
+        Eventually.await(
+                FaultContext.WORK_TIMEOUT,
+                () -> step + ": tables in " + state,
+                () -> !StateBits.tables(state).isEmpty());
         context.kill(Set.of(victim));
         BitFlips flips = StateBits.choose(state, step.random());
         flips.apply();

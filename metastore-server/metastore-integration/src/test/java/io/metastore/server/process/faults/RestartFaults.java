@@ -118,9 +118,13 @@ final class RestartFaults {
         Set<Integer> behind = new TreeSet<>(lagging);
         behind.add(victim);
         behind.forEach(number -> context.member(number).launch());
-        Eventually.await(FaultContext.WORK_TIMEOUT, member::logTail, () -> behind.stream()
-                .map(context::member)
-                .anyMatch(one -> one.hasBeenReady() || one.logOfThisStart().contains("older than its peers remember")));
+        Eventually.await(
+                FaultContext.WORK_TIMEOUT,
+                member::logTail,
+                () -> behind.stream()
+                        .map(context::member)
+                        .anyMatch(one ->
+                                one.hasBeenReady() || one.logOfThisStart().contains("older than its peers remember")));
         boolean served = behind.stream().map(context::member).anyMatch(ProcessMember::hasBeenReady);
         context.restart(step, context.votersExcept(behind));
         FaultContext.require(!served, step, "the older copy and the lagging members served");

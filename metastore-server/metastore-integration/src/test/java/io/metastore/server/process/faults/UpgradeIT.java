@@ -226,10 +226,12 @@ class UpgradeIT {
     private static void assertOneIdentity(ProcessCluster cluster) throws Exception {
         Path first = cluster.member(0).dataDir().resolve("member/history");
         for (ProcessMember member : cluster.members()) {
-            Eventually.answer(TIMEOUT, () -> assertThat(member.dataDir().resolve("member/history"))
-                    .content()
-                    .startsWith("committed")
-                    .isEqualTo(Files.readString(first)));
+            Eventually.answer(
+                    TIMEOUT,
+                    () -> assertThat(member.dataDir().resolve("member/history"))
+                            .content()
+                            .startsWith("committed")
+                            .isEqualTo(Files.readString(first)));
         }
     }
 
@@ -272,10 +274,15 @@ class UpgradeIT {
     private static void awaitLinearizableRead(ProcessMember member) {
         ManagedChannel channel = member.channel();
         try {
-            Eventually.await(TIMEOUT, member::logTail, () -> KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .range(RangeRequest.newBuilder().setKey(ResumingWatch.ZERO).build())
-                    .hasHeader());
+            Eventually.await(
+                    TIMEOUT,
+                    member::logTail,
+                    () -> KVGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                            .range(RangeRequest.newBuilder()
+                                    .setKey(ResumingWatch.ZERO)
+                                    .build())
+                            .hasHeader());
         } finally {
             channel.shutdownNow();
         }

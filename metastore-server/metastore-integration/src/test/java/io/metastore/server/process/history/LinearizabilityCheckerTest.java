@@ -49,8 +49,9 @@ class LinearizabilityCheckerTest {
             @Override
             void inject(SimulatedRegister register) {
                 register.isolated(register.put());
-                register.isolated(SimulatedRegister.delete(), store -> store.dryRun(SimulatedRegister.delete())
-                        .response());
+                register.isolated(
+                        SimulatedRegister.delete(),
+                        store -> store.dryRun(SimulatedRegister.delete()).response());
             }
         },
         APPLIES_A_WRITE_TWICE {
@@ -69,8 +70,9 @@ class LinearizabilityCheckerTest {
             void inject(SimulatedRegister register) {
                 ModelStore past = register.randomPastState();
                 register.isolated(register.put());
-                register.isolated(SimulatedRegister.read(), store -> past.dryRun(SimulatedRegister.read())
-                        .response());
+                register.isolated(
+                        SimulatedRegister.read(),
+                        store -> past.dryRun(SimulatedRegister.read()).response());
             }
         },
         READS_A_FUTURE_VALUE {
@@ -79,8 +81,9 @@ class LinearizabilityCheckerTest {
                 PutRequest later = register.put();
                 ModelStore future = register.copy();
                 future.execute(later);
-                register.isolated(SimulatedRegister.read(), store -> future.dryRun(SimulatedRegister.read())
-                        .response());
+                register.isolated(
+                        SimulatedRegister.read(),
+                        store -> future.dryRun(SimulatedRegister.read()).response());
                 register.isolated(later);
             }
         },

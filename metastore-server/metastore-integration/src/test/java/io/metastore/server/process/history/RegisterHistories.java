@@ -63,8 +63,9 @@ public record RegisterHistories(int searched, int undecided, int calls, List<Vio
             boolean counts = call.outcome() == Outcome.OK
                     || (call.outcome() == Outcome.UNKNOWN && appliedIds.contains(call.id()));
             if (counts && !call.isSerializable()) {
-                keyOf(call.request(), prefix).ifPresent(key -> byKey.computeIfAbsent(key, any -> new ArrayList<>())
-                        .add(call));
+                keyOf(call.request(), prefix)
+                        .ifPresent(key -> byKey.computeIfAbsent(key, any -> new ArrayList<>())
+                                .add(call));
             }
         }
         return byKey;

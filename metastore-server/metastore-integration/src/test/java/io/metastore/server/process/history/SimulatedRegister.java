@@ -76,8 +76,13 @@ final class SimulatedRegister {
             boolean lost = mayBeLost && random.nextInt(CALLS_PER_LOST_RESPONSE) == 0;
             long invoked = Math.max(freeFrom[client] + 1, time - random.nextInt(3 * STEP_NANOS));
             long returned = time + 1 + random.nextInt(3 * STEP_NANOS);
-            record(client, request, invoked, returned, lost, store -> store.execute(request)
-                    .response());
+            record(
+                    client,
+                    request,
+                    invoked,
+                    returned,
+                    lost,
+                    store -> store.execute(request).response());
             if (lost && knownOutcomes) {
                 isolated(read());
             }

@@ -14,8 +14,9 @@ class MutantTest {
     @ParameterizedTest
     @EnumSource
     void mutantTargetMethodExists(Mutant mutant) {
-        assertThat(mutant.changedClasses().values()).isNotEmpty().allSatisfy(changed -> assertThat(
-                        new String(changed, StandardCharsets.ISO_8859_1))
-                .contains(WOVEN_IN));
+        assertThat(mutant.changedClasses().values())
+                .isNotEmpty()
+                .allSatisfy(changed -> assertThat(new String(changed, StandardCharsets.ISO_8859_1))
+                        .contains(WOVEN_IN));
     }
 }

@@ -145,9 +145,10 @@ final class Operator implements AutoCloseable {
     Snapshot saveSnapshot(Host host) {
         Path file = directory.resolve("snapshot-" + steps.size());
         String endpoint = "--endpoints=" + host.process().clientUrl();
-        step("snapshot save from " + host, () -> ToolRun.of(
-                        directory, Binaries.etcdctl(), endpoint, "snapshot", "save", file.toString())
-                .output());
+        step(
+                "snapshot save from " + host,
+                () -> ToolRun.of(directory, Binaries.etcdctl(), endpoint, "snapshot", "save", file.toString())
+                        .output());
         return new Snapshot(file, Set.copyOf(keys));
     }
 
@@ -159,18 +160,20 @@ final class Operator implements AutoCloseable {
     /** Runs the server's own etcdutl on {@code host}, with the name and peer URL of {@code identity}. */
     void restoreAs(Snapshot snapshot, Host host, Host identity, String members, String token) {
         Path etcdutl = Path.of(server.command().get(0)).resolveSibling("etcdutl");
-        step("snapshot restore on %s as %s of %s, token %s".formatted(host, identity, members, token), () -> ToolRun.of(
-                        directory,
-                        etcdutl,
-                        "snapshot",
-                        "restore",
-                        snapshot.file().toString(),
-                        "--data-dir=" + host.process().dataDir(),
-                        "--name=" + identity.name(),
-                        "--initial-advertise-peer-urls=" + identity.peerUrl(),
-                        "--initial-cluster=" + members,
-                        "--initial-cluster-token=" + token)
-                .output());
+        step(
+                "snapshot restore on %s as %s of %s, token %s".formatted(host, identity, members, token),
+                () -> ToolRun.of(
+                                directory,
+                                etcdutl,
+                                "snapshot",
+                                "restore",
+                                snapshot.file().toString(),
+                                "--data-dir=" + host.process().dataDir(),
+                                "--name=" + identity.name(),
+                                "--initial-advertise-peer-urls=" + identity.peerUrl(),
+                                "--initial-cluster=" + members,
+                                "--initial-cluster-token=" + token)
+                        .output());
         keys = new TreeSet<>(snapshot.keys());
     }
 
@@ -193,9 +196,11 @@ final class Operator implements AutoCloseable {
             });
             // A new etcd exits if it happens to ask a member that has not applied the addition yet.
             for (Host running : running()) {
-                call(running, client -> assertThat(client.members())
-                        .extracting(Member::getID)
-                        .contains(added.memberId()));
+                call(
+                        running,
+                        client -> assertThat(client.members())
+                                .extracting(Member::getID)
+                                .contains(added.memberId()));
             }
         });
     }
@@ -247,10 +252,12 @@ final class Operator implements AutoCloseable {
         for (Host host : members) {
             retry(
                     "member list of " + host,
-                    () -> call(host, client -> assertThat(client.members())
-                            .filteredOn(member -> !member.getIsLearner())
-                            .extracting(Member::getName)
-                            .containsExactlyInAnyOrderElementsOf(names)));
+                    () -> call(
+                            host,
+                            client -> assertThat(client.members())
+                                    .filteredOn(member -> !member.getIsLearner())
+                                    .extracting(Member::getName)
+                                    .containsExactlyInAnyOrderElementsOf(names)));
         }
     }
 

@@ -98,7 +98,7 @@ public final class SimpleTokens implements Tokens, AuthListener {
         if (login == null || login.expiryNanos - nanoTime.getAsLong() < 0) {
             return null;
         }
-        Session session = streamSessions.computeIfAbsent(token, unused -> login.session.child());
+        Session session = streamSessions.computeIfAbsent(token, _ -> login.session.child());
         // A concurrent logout may have missed the new session.
         return logins.containsKey(token) ? session : null;
     }

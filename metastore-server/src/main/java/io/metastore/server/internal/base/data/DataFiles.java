@@ -65,15 +65,13 @@ public final class DataFiles {
         }
     }
 
-    /** Like mkdir -p. The JDK's method skips a missing directory before "..", and before 17.0.14 rejects symlinks. */
+    /** Like mkdir -p. The JDK's method skips a missing directory before "..". */
     static void createDirectories(Path directory) throws IOException {
         Path parent = directory.getParent();
         if (parent != null && !Files.exists(parent)) {
             createDirectories(parent);
         }
-        if (!Files.isDirectory(directory)) {
-            Files.createDirectories(directory);
-        }
+        Files.createDirectories(directory);
     }
 
     /** Durably creates the directory and any missing parents. */

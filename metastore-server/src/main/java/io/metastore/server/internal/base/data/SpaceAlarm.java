@@ -191,7 +191,7 @@ public final class SpaceAlarm {
                 .setMemberID(memberId)
                 .setAlarm(AlarmType.NOSPACE)
                 .build();
-        var unused = submit.apply(new Command.Alarm(alarm)).whenComplete((outcome, failure) -> {
+        var _ = submit.apply(new Command.Alarm(alarm)).whenComplete((outcome, failure) -> {
             raising.set(null);
             if (failure == null) {
                 logged.set(false); // log the next alarm again

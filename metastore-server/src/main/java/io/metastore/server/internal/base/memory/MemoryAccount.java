@@ -158,7 +158,7 @@ public final class MemoryAccount {
                 waiting++;
                 hasWaiters = true;
             }
-            var unused = waiter.turn.exceptionally(left -> {
+            var _ = waiter.turn.exceptionally(left -> {
                 dequeue(waiter);
                 grant();
                 return null;

@@ -41,7 +41,7 @@ final class Counts {
     }
 
     void add(int index, long amount) {
-        long thread = Thread.currentThread().getId();
+        long thread = Thread.currentThread().threadId();
         long[] row = rows.get(slotOf(thread));
         if (row != null && row[OWNER] == thread) {
             SUM.setOpaque(row, FIRST + index, row[FIRST + index] + amount);

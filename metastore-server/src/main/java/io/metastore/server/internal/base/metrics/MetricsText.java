@@ -34,17 +34,21 @@ final class MetricsText {
             return;
         }
         String name = family.getMetadata().getOriginalName();
-        if (family instanceof GaugeSnapshot gauges) {
-            head(family, name, "gauge");
-            gauges.getDataPoints().forEach(point -> sample(name, point.getLabels(), point.getValue()));
-        } else if (family instanceof CounterSnapshot counters) {
-            head(family, name, "counter");
-            counters.getDataPoints().forEach(point -> sample(name, point.getLabels(), point.getValue()));
-        } else if (family instanceof HistogramSnapshot histograms) {
-            head(family, name, "histogram");
-            histograms.getDataPoints().forEach(point -> histogram(name, point));
-        } else {
-            throw new IllegalStateException("metric %s has unsupported type %s".formatted(name, family.getClass()));
+        switch (family) {
+            case GaugeSnapshot gauges -> {
+                head(family, name, "gauge");
+                gauges.getDataPoints().forEach(point -> sample(name, point.getLabels(), point.getValue()));
+            }
+            case CounterSnapshot counters -> {
+                head(family, name, "counter");
+                counters.getDataPoints().forEach(point -> sample(name, point.getLabels(), point.getValue()));
+            }
+            case HistogramSnapshot histograms -> {
+                head(family, name, "histogram");
+                histograms.getDataPoints().forEach(point -> histogram(name, point));
+            }
+            default ->
+                throw new IllegalStateException("metric %s has unsupported type %s".formatted(name, family.getClass()));
         }
     }
 

@@ -52,7 +52,7 @@ public final class Handshakes {
                 scheduled = true;
                 long since = nanoTime.getAsLong();
                 // Unlike a plain task, a scheduled one lets the loop poll its sockets between turns.
-                var unused = loop.schedule(() -> runTurn(since), 0, TimeUnit.NANOSECONDS);
+                var _ = loop.schedule(() -> runTurn(since), 0, TimeUnit.NANOSECONDS);
             }
         }
 

@@ -128,7 +128,7 @@ public final class WritePacer {
 
     private void poll() {
         for (long member : begin(cluster.isEngineStalled(), cluster.otherVoters())) {
-            var unused = cluster.lagOf(member).whenComplete((lag, failure) -> reported(member, lag));
+            var _ = cluster.lagOf(member).whenComplete((lag, failure) -> reported(member, lag));
         }
     }
 

@@ -67,27 +67,27 @@ final class RequestDetail {
         ranges = 0;
         reads = 0;
         writes = 0;
-        if (request instanceof PutRequest put) {
-            key(put.getKey());
-            id("lease", put.getLease());
-        } else if (request instanceof RangeRequest get) {
-            onlyRange(get.getKey(), get.getRangeEnd());
-        } else if (request instanceof TxnRequest txn) {
-            txn(txn);
-            endRanges();
-        } else if (request instanceof DeleteRangeRequest delete) {
-            onlyRange(delete.getKey(), delete.getRangeEnd());
-        } else if (request instanceof WatchCreateRequest watch) {
-            onlyRange(watch.getKey(), watch.getRangeEnd());
-        } else if (request instanceof CompactionRequest compact) {
-            line.name("compact").value(compact.getRevision());
-        } else {
-            leases(request);
-            locks(request);
-            users(request);
-            roles(request);
-            members(request);
-            maintenance(request);
+        switch (request) {
+            case PutRequest put -> {
+                key(put.getKey());
+                id("lease", put.getLease());
+            }
+            case RangeRequest get -> onlyRange(get.getKey(), get.getRangeEnd());
+            case TxnRequest txn -> {
+                txn(txn);
+                endRanges();
+            }
+            case DeleteRangeRequest delete -> onlyRange(delete.getKey(), delete.getRangeEnd());
+            case WatchCreateRequest watch -> onlyRange(watch.getKey(), watch.getRangeEnd());
+            case CompactionRequest compact -> line.name("compact").value(compact.getRevision());
+            default -> {
+                leases(request);
+                locks(request);
+                users(request);
+                roles(request);
+                members(request);
+                maintenance(request);
+            }
         }
     }
 

@@ -62,7 +62,7 @@ record MemberRestore(Settings settings, Progress progress) {
      * @throws IOException if the directory is not empty or the snapshot is corrupt; the restore then removes its files
      */
     void run() throws ConfigException, IOException, StartException {
-        var unused = CompletableFuture.runAsync(RaftNode::preload); // on another core, before the Raft files need it
+        var _ = CompletableFuture.runAsync(RaftNode::preload); // on another core, before the Raft files need it
         requireFree();
         boolean existed = Files.exists(settings.dataDir());
         DirectoryLock lock = DataDirectory.lockForRestore(settings.dataDir());

@@ -128,8 +128,10 @@ public final class SnapshotCommand {
                 throw new IOException(
                         "no snapshot at " + object + "; for a continuous backup, use 'metastore backup restore'");
             }
-            RestoreOptions.restore(options, progress, staging -> LocalCopy.of(object, staging, progress)
-                    .path());
+            RestoreOptions.restore(
+                    options,
+                    progress,
+                    staging -> LocalCopy.of(object, staging, progress).path());
         }
     }
 

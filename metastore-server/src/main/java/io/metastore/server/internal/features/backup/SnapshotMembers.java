@@ -49,8 +49,9 @@ public record SnapshotMembers(List<Member> members) {
      * at other URLs.
      */
     public List<Member> droppedBy(List<Member> restored) {
-        boolean inPlace = members.stream().anyMatch(old -> restored.stream()
-                .anyMatch(member -> PeerUrls.overlap(PeerUrls.of(old), PeerUrls.of(member))));
+        boolean inPlace = members.stream()
+                .anyMatch(old ->
+                        restored.stream().anyMatch(member -> PeerUrls.overlap(PeerUrls.of(old), PeerUrls.of(member))));
         return members.stream()
                 .filter(old -> inPlace)
                 .filter(old -> restored.stream().noneMatch(member -> member.id() == old.id()))

@@ -79,7 +79,7 @@ final class ConsoleHandler extends ChannelDuplexHandler {
         ReferenceCountUtil.release(message);
         if (message instanceof LastHttpContent) {
             pending = null;
-            var unused = CompletableFuture.completedFuture(current)
+            var _ = CompletableFuture.completedFuture(current)
                     .thenCompose(this::route)
                     .exceptionally(ConsoleHandler::errorResponse)
                     .whenComplete((response, failure) -> memory.change(current.chargedBytes, 0))
@@ -176,6 +176,6 @@ final class ConsoleHandler extends ChannelDuplexHandler {
         if (consoleRequest && message instanceof HttpResponse response) {
             BrowserPolicy.addTo(response.headers());
         }
-        var unused = context.write(message, promise);
+        var _ = context.write(message, promise);
     }
 }

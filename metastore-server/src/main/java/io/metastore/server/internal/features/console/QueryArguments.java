@@ -32,7 +32,7 @@ final class QueryArguments {
                 }
             }
             json.endObject();
-            var unused = json.peek(); // fails unless the body ends here
+            var _ = json.peek(); // fails unless the body ends here
         } catch (IOException | IllegalStateException malformed) {
             throw invalid("the body must be a JSON object, nested at most 255 deep");
         }

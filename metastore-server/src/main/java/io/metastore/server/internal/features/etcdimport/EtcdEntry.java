@@ -71,14 +71,12 @@ record EtcdEntry(long index, long type, ProtoFields payload) {
 
     private EtcdMemberChange confChange() throws IOException {
         EtcdJson context = json(CHANGE_CONTEXT);
-        Kind kind =
-                switch ((int) payload.number(CHANGE_TYPE)) {
-                    case ADD_VOTER, ADD_LEARNER -> context.flag("isPromote") ? Kind.PROMOTE : Kind.ADD;
-                    case REMOVE -> Kind.REMOVE;
-                    case UPDATE -> Kind.UPDATE;
-                    default ->
-                        throw new IOException("WAL entry " + index + " has an unknown kind of membership change");
-                };
+        Kind kind = switch ((int) payload.number(CHANGE_TYPE)) {
+            case ADD_VOTER, ADD_LEARNER -> context.flag("isPromote") ? Kind.PROMOTE : Kind.ADD;
+            case REMOVE -> Kind.REMOVE;
+            case UPDATE -> Kind.UPDATE;
+            default -> throw new IOException("WAL entry " + index + " has an unknown kind of membership change");
+        };
         return new EtcdMemberChange(index, kind, context.member(payload.number(CHANGE_MEMBER)));
     }
 
@@ -110,19 +108,15 @@ record EtcdEntry(long index, long type, ProtoFields payload) {
         }
         for (int field : payload.present()) {
             ByteString request = payload.bytes(field);
-            boolean changes =
-                    switch (field) {
-                        case COMPACTION ->
-                            CompactionRequest.parseFrom(request).getRevision() > database.compactRevision();
-                        case LEASE_GRANT ->
-                            !database.hasLease(
-                                    LeaseGrantRequest.parseFrom(request).getID());
-                        case LEASE_REVOKE ->
-                            database.hasLease(
-                                    LeaseRevokeRequest.parseFrom(request).getID());
-                        case ALARM -> AlarmRequest.parseFrom(request).getAction() != AlarmRequest.AlarmAction.GET;
-                        default -> !READ_ONLY.contains(field) && !REPUBLISHED.contains(field);
-                    };
+            boolean changes = switch (field) {
+                case COMPACTION -> CompactionRequest.parseFrom(request).getRevision() > database.compactRevision();
+                case LEASE_GRANT ->
+                    !database.hasLease(LeaseGrantRequest.parseFrom(request).getID());
+                case LEASE_REVOKE ->
+                    database.hasLease(LeaseRevokeRequest.parseFrom(request).getID());
+                case ALARM -> AlarmRequest.parseFrom(request).getAction() != AlarmRequest.AlarmAction.GET;
+                default -> !READ_ONLY.contains(field) && !REPUBLISHED.contains(field);
+            };
             if (changes) {
                 return true;
             }

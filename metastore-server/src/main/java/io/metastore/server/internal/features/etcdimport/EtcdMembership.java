@@ -167,7 +167,7 @@ final class EtcdMembership {
             }
             result.add(database.ownsRoles() ? record : withRole(record, member.learner()));
         }
-        return result;
+        return List.copyOf(result);
     }
 
     private static Member withRole(Member member, boolean learner) {

@@ -68,7 +68,7 @@ public final class LibraryLoader extends URLClassLoader {
             for (Path jar : files) {
                 jars.add(jar.toUri().toURL());
             }
-            return jars;
+            return List.copyOf(jars);
         } catch (NoSuchFileException | URISyntaxException notADistribution) {
             return List.of();
         }

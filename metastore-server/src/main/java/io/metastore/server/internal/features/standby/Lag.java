@@ -69,7 +69,7 @@ final class Lag {
                 reached = takeWaiting();
                 long start = System.currentTimeMillis();
                 add(new Probe(readSourceRevision.getAsLong(), start, reached));
-                var unused = Uninterruptibles.tryAcquireUninterruptibly(
+                var _ = Uninterruptibles.tryAcquireUninterruptibly(
                         demand, PROBE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
             }
         } finally {

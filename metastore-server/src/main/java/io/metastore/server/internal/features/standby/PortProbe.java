@@ -73,7 +73,7 @@ final class PortProbe {
             }
             pending.forEach(silent -> findings.add(silent.doubt("is silent, perhaps in a network partition")));
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     static List<InetSocketAddress> resolve(String url) throws UnknownHostException {

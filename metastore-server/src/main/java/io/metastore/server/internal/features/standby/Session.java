@@ -378,7 +378,7 @@ final class Session {
             try {
                 work.run();
             } catch (RuntimeException failure) {
-                var unused = scope.fail(failure);
+                var _ = scope.fail(failure);
             }
         });
         workers.add(worker);

@@ -264,7 +264,7 @@ final class SessionLoop implements AutoCloseable {
 
     @Override
     public void close() {
-        var unused = lifetime.fail(new StandbyException("the member is stopping"));
+        var _ = lifetime.fail(new StandbyException("the member is stopping"));
         Uninterruptibles.joinUninterruptibly(thread, CLOSE_SECONDS, TimeUnit.SECONDS);
         timer.close();
     }

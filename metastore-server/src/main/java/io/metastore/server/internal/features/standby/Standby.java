@@ -124,9 +124,11 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         if (flags == null && !isActive()) {
             return;
         }
-        StandbyMetrics.bind(metrics, this::localStatus, files.previous()::list, () -> replica.raft()
-                .leadership()
-                .self());
+        StandbyMetrics.bind(
+                metrics,
+                this::localStatus,
+                files.previous()::list,
+                () -> replica.raft().leadership().self());
         if (flags == null) {
             LOG.warn(
                     "this cluster is a read-only standby, and cannot follow its source while this member leads: set --standby-of, or run metastore standby promote");
@@ -258,18 +260,21 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         if (!hasRole()) {
             return leaderStatus();
         }
-        return leaderStatus().thenCombine(previousStates.all(), (status, saved) -> status.toBuilder()
-                .addAllPreviousStates(saved)
-                .build());
+        return leaderStatus()
+                .thenCombine(
+                        previousStates.all(),
+                        (status, saved) ->
+                                status.toBuilder().addAllPreviousStates(saved).build());
     }
 
     private CompletableFuture<StandbyStatusResponse> leaderStatus() {
         if (!isActive()) {
             return CompletableFuture.completedFuture(localStatus());
         }
-        return statuses.call(Body.NONE, config.requestTimeout()).exceptionally(failure -> localStatus().toBuilder()
-                .setError("this member cannot reach a leader of the standby")
-                .build());
+        return statuses.call(Body.NONE, config.requestTimeout())
+                .exceptionally(failure -> localStatus().toBuilder()
+                        .setError("this member cannot reach a leader of the standby")
+                        .build());
     }
 
     CompletableFuture<PromoteResponse> promote(PromoteRequest request) {

@@ -22,8 +22,7 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
 
     @Override
     public void status(StandbyStatusRequest request, StreamObserver<StandbyStatusResponse> client) {
-        var unused =
-                standby.status().whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+        var _ = standby.status().whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
     /**
@@ -32,13 +31,13 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
      */
     @Override
     public void promote(PromoteRequest request, StreamObserver<PromoteResponse> client) {
-        var unused = standby.promote(request)
+        var _ = standby.promote(request)
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
     @Override
     public void unfence(UnfenceRequest request, StreamObserver<UnfenceResponse> client) {
-        var unused = unfencer.lift()
+        var _ = unfencer.lift()
                 .thenApply(
                         lifted -> UnfenceResponse.newBuilder().setLifted(lifted).build())
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));

@@ -46,7 +46,7 @@ final class StepLog {
 
     /** Proposes a step, and blocks only while the pipeline is full. */
     void append(StandbyStep.Builder step) {
-        var unused = submit(step);
+        var _ = submit(step);
     }
 
     /** Returns when the step and all earlier ones have taken effect. */

@@ -65,8 +65,9 @@ public final class PeerMetrics {
                 "etcd_network_peer_round_trip_time_seconds",
                 "Round-Trip-Time histogram between peers",
                 Buckets.seconds(0.0001, 16));
-        return new RoundTrips(peers, (member, nanos) -> times.of("To", Long.toHexString(member))
-                .accept(nanos));
+        return new RoundTrips(
+                peers,
+                (member, nanos) -> times.of("To", Long.toHexString(member)).accept(nanos));
     }
 
     private interface Named {

@@ -100,10 +100,14 @@ final class ProcessMetrics {
 
     private void jvm() {
         var memory = ManagementFactory.getMemoryMXBean();
-        metrics.gauge("metastore_heap_used_bytes", "Bytes of the Java heap in use.", () -> memory.getHeapMemoryUsage()
-                .getUsed());
-        metrics.gauge("metastore_heap_max_bytes", "Maximum Java heap size in bytes.", () -> memory.getHeapMemoryUsage()
-                .getMax());
+        metrics.gauge(
+                "metastore_heap_used_bytes",
+                "Bytes of the Java heap in use.",
+                () -> memory.getHeapMemoryUsage().getUsed());
+        metrics.gauge(
+                "metastore_heap_max_bytes",
+                "Maximum Java heap size in bytes.",
+                () -> memory.getHeapMemoryUsage().getMax());
         ManagementFactory.getGarbageCollectorMXBeans().forEach(collector -> {
             metrics.counter(
                     "metastore_gc_collections_total",

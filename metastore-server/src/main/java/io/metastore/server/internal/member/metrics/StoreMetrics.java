@@ -93,9 +93,10 @@ final class StoreMetrics {
                 "etcd_disk_defrag_inflight",
                 "Whether or not defrag is active on the member. 1 means active, 0 means not.",
                 () -> state.isDefragmenting() ? 1 : 0);
-        metrics.gauge("etcd_debugging_auth_revision", "The current revision of auth store.", () -> state.auth()
-                .state()
-                .revision());
+        metrics.gauge(
+                "etcd_debugging_auth_revision",
+                "The current revision of auth store.",
+                () -> state.auth().state().revision());
     }
 
     private LeaseListener leases() {

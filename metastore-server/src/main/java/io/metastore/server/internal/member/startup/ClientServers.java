@@ -42,7 +42,7 @@ record ClientServers(
         grpc.notifyWatchesWith(watches::sendFinalProgress);
         if (config.http().gateway() && !listeners.clients().listeners().isEmpty()) {
             // Delayed, so that it slows down neither start-up nor the first clients.
-            var unused = threads.timer()
+            var _ = threads.timer()
                     .schedule(
                             () -> threads.admin().execute(Gateway::prepare),
                             GATEWAY_WARMUP_DELAY_SECONDS,

@@ -134,7 +134,7 @@ final class Identified {
         StartContext context = locked.context();
         RunningDriver exits = locked.driver()
                 .watch(state, cluster.effective(), cluster.seat(), LevelServices.isRestored(state), cluster.forced());
-        var unused = exits.exit().thenAccept(context.exit()::complete);
+        var _ = exits.exit().thenAccept(context.exit()::complete);
         var unusedRemoval = exits.removal().thenRun(context::removed);
         return exits;
     }

@@ -46,6 +46,6 @@ final class LevelHost implements LevelKeeper.Host {
 
     @Override
     public void commit(Command command) throws ExecutionException, InterruptedException {
-        var unused = replica.proposer().submitTogether(List.of(command)).get().orThrow();
+        var _ = replica.proposer().submitTogether(List.of(command)).get().orThrow();
     }
 }

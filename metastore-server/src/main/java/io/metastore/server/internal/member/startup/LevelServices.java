@@ -120,9 +120,11 @@ final class LevelServices {
         tick(worker);
         threads.repeat(LevelKeeper.INTERVAL, () -> tick(worker));
         threads.repeat(WARNING_INTERVAL, this::warnOfLowLevel);
-        threads.repeat(CAPACITY_INTERVAL, () -> capacity.shortage()
-                .ifPresent(reason ->
-                        fatal.fatal("the cluster has outgrown this member", new IllegalStateException(reason))));
+        threads.repeat(
+                CAPACITY_INTERVAL,
+                () -> capacity.shortage()
+                        .ifPresent(reason -> fatal.fatal(
+                                "the cluster has outgrown this member", new IllegalStateException(reason))));
     }
 
     private void tick(GuardedWorker worker) {

@@ -84,7 +84,7 @@ final class MemberThreads implements AutoCloseable {
      * otherwise look healthy without it.
      */
     void repeat(Duration pause, Runnable task) {
-        var unused = timer.schedule(
+        var _ = timer.schedule(
                 () -> {
                     try {
                         task.run();

@@ -72,7 +72,7 @@ final class ReplicaTasks {
     }
 
     private void flushWriteBuffers() {
-        var unused = CompletableFuture.completedFuture(null)
+        var _ = CompletableFuture.completedFuture(null)
                 .thenRunAsync(
                         () -> {
                             if (stateDisk.hasRoomNow()) {

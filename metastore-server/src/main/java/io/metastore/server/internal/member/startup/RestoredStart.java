@@ -48,7 +48,7 @@ final class RestoredStart {
         if (members.clusterVersion().isEmpty()) {
             commands.addAll(Origin.skipOf(origin.get(), Instant.now()));
         }
-        return commands;
+        return List.copyOf(commands);
     }
 
     /** Profiles for the peers of an older release, which keep the cluster's level down until those publish their own. */

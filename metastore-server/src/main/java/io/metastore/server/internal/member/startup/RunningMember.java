@@ -57,7 +57,7 @@ public final class RunningMember implements AutoCloseable {
             return startOnce(config, host);
         } finally {
             if (!replaced) {
-                var unused = removal.thenRun(host.onRemoved());
+                var _ = removal.thenRun(host.onRemoved());
             }
         }
     }

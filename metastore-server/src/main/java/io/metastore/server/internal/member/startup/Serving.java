@@ -66,7 +66,7 @@ final class Serving {
         if (!reachable.equals(config.advertiseClientUrls())) {
             caughtUp.publish(reachable, List.of());
         }
-        var unused = context.exit()
+        var _ = context.exit()
                 .thenAcceptAsync(
                         reason -> fatal.fatal("this member cannot stay in its cluster", reason), threads.admin());
         return member;

@@ -169,8 +169,7 @@ final class CallInput {
             openWindow();
         } else {
             turn = next;
-            var unused =
-                    next.thenRunAsync(() -> resume(cost), connection.context().executor());
+            var _ = next.thenRunAsync(() -> resume(cost), connection.context().executor());
         }
     }
 
@@ -229,7 +228,7 @@ final class CallInput {
         if (bytes > 0 && heldBack == null && !recountScheduled) {
             // Poll, because gRPC does not report when it consumes buffered bytes.
             recountScheduled = true;
-            var unused = connection.context().executor().schedule(this::recount, 1, TimeUnit.SECONDS);
+            var _ = connection.context().executor().schedule(this::recount, 1, TimeUnit.SECONDS);
         }
     }
 

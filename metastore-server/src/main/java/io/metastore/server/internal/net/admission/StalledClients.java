@@ -62,7 +62,7 @@ public final class StalledClients extends ChannelInboundHandlerAdapter {
             LOG.warn(
                     "closing a connection because memory is low and its client is not reading remote={}",
                     connection.remoteAddress());
-            var unused = connection.pipeline().firstContext().close();
+            var _ = connection.pipeline().firstContext().close();
             return;
         }
         CallAdmission calls = connection.attr(CallAdmission.OF_CHANNEL).get();

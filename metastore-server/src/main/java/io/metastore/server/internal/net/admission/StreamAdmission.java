@@ -213,7 +213,7 @@ public final class StreamAdmission {
     /** Unlike a plain task, a scheduled one follows gRPC's task that hands the last responses to Netty. */
     private void runAfter(long seconds, Runnable task) {
         try {
-            var unused = channel.eventLoop().schedule(task, seconds, TimeUnit.SECONDS);
+            var _ = channel.eventLoop().schedule(task, seconds, TimeUnit.SECONDS);
         } catch (RejectedExecutionException stopped) {
             // The event loop has shut down, which also closed the connection.
         }

@@ -85,7 +85,7 @@ public record Resolver(String servers, Path directory) {
         List<String> names = new ArrayList<>();
         domains.forEach(domain -> names.add(name + "." + withoutRoot(domain)));
         names.add(name.chars().filter(c -> c == '.').count() >= ndots ? 0 : names.size(), name);
-        return names;
+        return List.copyOf(names);
     }
 
     private static String reverseName(InetAddress address) {

@@ -94,7 +94,7 @@ final class FrameWriter {
             chunk = take((int) Math.min(CHUNK_BYTES, queuedBytes));
             more = queuedBytes > 0;
         }
-        var unused = channel.writeAndFlush(chunk, channel.voidPromise());
+        var _ = channel.writeAndFlush(chunk, channel.voidPromise());
         if (more) {
             resume();
         }

@@ -52,7 +52,7 @@ final class GrpcInbound extends ServerCall.Listener<PeerCall> implements Inbound
         }
         boolean verified = isVerified(call);
         return ServerCalls.<MembersRequest, MembersResponse>asyncUnaryCall((request, response) -> {
-                    var unused = listener.members(request, verified).thenAccept(members -> {
+                    var _ = listener.members(request, verified).thenAccept(members -> {
                         response.onNext(members);
                         response.onCompleted();
                     });

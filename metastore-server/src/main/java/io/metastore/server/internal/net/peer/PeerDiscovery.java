@@ -114,7 +114,7 @@ public final class PeerDiscovery {
     public static void greetAll(PeerDialer dialer, Map<URI, PeerHeaders> greetings, Duration timeout)
             throws InterruptedException {
         if (!greetings.isEmpty()) {
-            var unused = concurrently(List.copyOf(greetings.keySet()), url -> {
+            var _ = concurrently(List.copyOf(greetings.keySet()), url -> {
                 greet(dialer, url, dialer.protocol(), Objects.requireNonNull(greetings.get(url)), timeout);
                 return Optional.empty();
             });
@@ -126,7 +126,7 @@ public final class PeerDiscovery {
             Response response = new Response();
             Frame hello = Frame.of(Frame.HELLO, dialer.features(), headers.toBytes());
             new FramedStream(loop, MAX_RESPONSE_BYTES, hello, response).dial(dialer, url, protocol);
-            var unused = response.body.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = response.body.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException refused) {
             LOG.debug("greeted a waiting server url={}", url, refused);
             if (dialer.fallback(protocol, Status.fromThrowable(refused)) == Protocol.SECRET) {

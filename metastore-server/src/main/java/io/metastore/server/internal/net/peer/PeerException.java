@@ -57,13 +57,12 @@ public final class PeerException extends Exception {
     }
 
     PeerFailure toProto() {
-        PeerFailure.Kind wireKind =
-                switch (kind) {
-                    case NOT_LEADER -> PeerFailure.Kind.NOT_LEADER;
-                    case BUSY -> PeerFailure.Kind.BUSY;
-                    case ETCD_ERROR -> PeerFailure.Kind.ETCD_ERROR;
-                    case NOT_SENT, UNKNOWN -> PeerFailure.Kind.UNKNOWN;
-                };
+        PeerFailure.Kind wireKind = switch (kind) {
+            case NOT_LEADER -> PeerFailure.Kind.NOT_LEADER;
+            case BUSY -> PeerFailure.Kind.BUSY;
+            case ETCD_ERROR -> PeerFailure.Kind.ETCD_ERROR;
+            case NOT_SENT, UNKNOWN -> PeerFailure.Kind.UNKNOWN;
+        };
         return PeerFailure.newBuilder()
                 .setKind(wireKind)
                 .setMessage(String.valueOf(getMessage()))

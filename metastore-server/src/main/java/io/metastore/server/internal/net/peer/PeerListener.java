@@ -277,7 +277,7 @@ final class PeerListener implements AutoCloseable {
     @Override
     public void close() {
         closeStreams(Status.UNAVAILABLE.withDescription("the member is shutting down"));
-        var unused = framed.close();
+        var _ = framed.close();
         servers.forEach(Server::shutdownNow);
         try {
             for (Server server : servers) {

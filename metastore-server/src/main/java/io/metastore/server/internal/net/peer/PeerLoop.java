@@ -73,7 +73,7 @@ final class PeerLoop implements AutoCloseable {
 
     void schedule(Runnable task, long delayNanos) {
         execute(() -> {
-            var unused = events.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+            var _ = events.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
         });
     }
 

@@ -54,7 +54,7 @@ public record PeerMethod<Q, R>(String name, Codec<Q> request, Codec<R> response)
     /** Responds to peers with a handler that must not block. The caller receives only the text of a failure. */
     public void serve(PeerNetwork peers, Function<Q, CompletableFuture<R>> handler) {
         peers.handle(name, (from, body, reply) -> {
-            var unused = handle(body, handler).whenComplete((result, failure) -> {
+            var _ = handle(body, handler).whenComplete((result, failure) -> {
                 if (failure == null) {
                     reply.answered(result);
                 } else {

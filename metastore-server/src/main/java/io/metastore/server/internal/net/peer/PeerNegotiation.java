@@ -47,8 +47,13 @@ final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegoti
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
         InboundTls tls = offer.tls();
         boolean verifies = tls != null && tls.verifiesClients();
-        return new ProtocolDetector(offer, (context, session, certifiedName) -> context.pipeline()
-                .replace(context.name(), null, new Router(context.channel(), grpc, verifies && session != null)));
+        return new ProtocolDetector(
+                offer,
+                (context, session, certifiedName) -> context.pipeline()
+                        .replace(
+                                context.name(),
+                                null,
+                                new Router(context.channel(), grpc, verifies && session != null)));
     }
 
     @Override

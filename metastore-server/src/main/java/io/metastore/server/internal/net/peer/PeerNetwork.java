@@ -138,7 +138,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         if (ticking.compareAndSet(false, true)) {
             long period = Liveness.TICK.toNanos();
             loop.execute(() -> {
-                var unused = loop.events().scheduleWithFixedDelay(this::tick, period, period, TimeUnit.NANOSECONDS);
+                var _ = loop.events().scheduleWithFixedDelay(this::tick, period, period, TimeUnit.NANOSECONDS);
             });
         }
     }
@@ -303,7 +303,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         if (historyChanged && connectedFor(member) != null) {
             TimelineClaim claim = cluster.history();
             byte[] body = (claim == null ? "" : claim.encode()).getBytes(StandardCharsets.US_ASCII);
-            var unused = call(member, TimelineGate.ANNOUNCE, body, settings.electionTimeout());
+            var _ = call(member, TimelineGate.ANNOUNCE, body, settings.electionTimeout());
         }
     }
 

@@ -14,8 +14,10 @@ public final class PeerUrls {
 
     /** Whether both have a URL with the same host and port. A member that turns TLS on has not moved. */
     public static boolean overlap(Collection<URI> these, Collection<URI> those) {
-        return these.stream().anyMatch(one -> those.stream()
-                .anyMatch(other -> String.valueOf(one.getRawAuthority()).equalsIgnoreCase(other.getRawAuthority())));
+        return these.stream()
+                .anyMatch(one -> those.stream()
+                        .anyMatch(other ->
+                                String.valueOf(one.getRawAuthority()).equalsIgnoreCase(other.getRawAuthority())));
     }
 
     /** The member's peer URLs without invalid ones: committed data must never crash a member. */

@@ -35,6 +35,7 @@ final class PendingCalls {
     }
 
     /** Sends a request, unless the stream is full or closed. */
+    @SuppressWarnings("ReferenceEquality")
     synchronized boolean send(String method, byte[] body, long timeoutMillis, PeerTransport.Reply reply) {
         if (closed || heldBytes() > MAX_HELD_BYTES) {
             return false;

@@ -32,7 +32,7 @@ public final class RoundTrips {
         peers.traffic().forEach((member, traffic) -> {
             if (traffic.isActive()) {
                 long start = System.nanoTime();
-                var unused = peers.call(member, METHOD, EMPTY, EVERY).whenComplete((response, failure) -> {
+                var _ = peers.call(member, METHOD, EMPTY, EVERY).whenComplete((response, failure) -> {
                     if (failure == null) {
                         observer.took(member, System.nanoTime() - start);
                     }

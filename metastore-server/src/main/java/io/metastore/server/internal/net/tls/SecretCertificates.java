@@ -84,7 +84,7 @@ final class SecretCertificates extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        var unused = verify(chain[0]);
+        var _ = verify(chain[0]);
     }
 
     @Override

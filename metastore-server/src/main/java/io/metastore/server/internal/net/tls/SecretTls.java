@@ -157,7 +157,7 @@ public final class SecretTls implements InboundTls {
     private static void close(Channel channel) {
         channel.eventLoop().execute(() -> {
             if (channel.isOpen()) {
-                var unused = channel.pipeline().firstContext().close();
+                var _ = channel.pipeline().firstContext().close();
             }
         });
     }

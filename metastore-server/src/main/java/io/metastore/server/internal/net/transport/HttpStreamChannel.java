@@ -134,8 +134,9 @@ final class HttpStreamChannel extends AbstractChannel {
             return true;
         });
         // A later task, because listeners of these writes must not reenter the HTTP/2 encoder.
-        batch.finish(connection.newPromise().addListener(sent -> eventLoop()
-                .execute(() -> batchSent(frames, count, sent.isSuccess()))));
+        batch.finish(connection
+                .newPromise()
+                .addListener(sent -> eventLoop().execute(() -> batchSent(frames, count, sent.isSuccess()))));
         http2.flush(connection);
     }
 

@@ -117,14 +117,14 @@ final class StreamRouter extends Http2FrameListenerDecorator {
     private void openHttpStream(
             ChannelHandlerContext context, int streamId, Http2Headers headers, boolean endOfStream) {
         if (!admission.tryOpenRequest(streamId, headers.path())) {
-            var unused = http2.resetStream(context, streamId, Http2Error.REFUSED_STREAM.code(), context.newPromise());
+            var _ = http2.resetStream(context, streamId, Http2Error.REFUSED_STREAM.code(), context.newPromise());
             return;
         }
         Http2Stream stream = http2.connection().stream(streamId);
         frames.exempt(stream);
         HttpStreamChannel channel = new HttpStreamChannel(context, http2, stream, admission);
         httpStreams.put(streamId, channel);
-        var unused = context.channel().eventLoop().register(channel); // synchronous on the event loop
+        var _ = context.channel().eventLoop().register(channel); // synchronous on the event loop
         http.http2Stream(channel);
         channel.headersRead(copy(headers), endOfStream);
     }

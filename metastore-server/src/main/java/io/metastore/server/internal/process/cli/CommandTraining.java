@@ -63,7 +63,7 @@ final class CommandTraining {
         unsafe-no-fsync: true
         log-level: error
         """.formatted(clientUrl, peerUrl));
-        var unused = ConfiguredBudget.of(List.of("--config-file=" + config));
+        var _ = ConfiguredBudget.of(List.of("--config-file=" + config));
         run("--version");
         Process member = TrainingJvm.of("io.metastore.server.Main", "--config-file=" + config)
                 .directory(directory.toFile())
@@ -95,7 +95,7 @@ final class CommandTraining {
                             .setKey(ByteString.copyFromUtf8("train/" + j + "/" + i * 3 / 4))
                             .setValue(ByteString.copyFrom(new byte[3 * j]));
                 }
-                var unused = KVGrpc.newBlockingStub(channel)
+                var _ = KVGrpc.newBlockingStub(channel)
                         .withWaitForReady()
                         .withDeadlineAfter(5, TimeUnit.MINUTES)
                         .txn(txn.build());

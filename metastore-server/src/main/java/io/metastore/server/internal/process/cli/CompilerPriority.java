@@ -36,7 +36,7 @@ final class CompilerPriority {
 
     /** Call once logging is configured. A member works all the same, but compiles at the expense of its first requests. */
     static void logFailure() {
-        var unused = FAILURE.thenAccept(reason -> LoggerFactory.getLogger(CompilerPriority.class)
+        var _ = FAILURE.thenAccept(reason -> LoggerFactory.getLogger(CompilerPriority.class)
                 .info("cannot lower the priority of the JVM's compiler error={}", reason));
     }
 

@@ -146,7 +146,7 @@ final class TrainingClient {
 
     private static void read(URLConnection connection) throws IOException {
         try (InputStream response = connection.getInputStream()) {
-            var unused = response.readAllBytes();
+            var _ = response.readAllBytes();
         }
     }
 }

@@ -81,7 +81,7 @@ final class TrainingRun {
     }
 
     private void train() throws IOException, ExecutionException, InterruptedException {
-        var unused = clientResponse(); // the certificates exist
+        var _ = clientResponse(); // the certificates exist
         List<Callable<MetaStoreServer>> cluster = cluster();
         withMembers(cluster, urls -> {
             repeatUntilCompiled(urls);
@@ -164,7 +164,7 @@ final class TrainingRun {
     /** Uses a configuration file, auto TLS and the audit log, so that their classes are in the cache too. */
     private MetaStoreServer startSingleMember() throws IOException, StartException {
         Path file = Files.writeString(directory.resolve("config.yaml"), "name: single\nmemory-budget: 0\n");
-        var unused = ConfiguredBudget.of(List.of("--config-file=" + file));
+        var _ = ConfiguredBudget.of(List.of("--config-file=" + file));
         String url = reservePeerUrl();
         return member("single", url, "single=" + url)
                 .option(Flag.PEER_AUTO_TLS, "true")

@@ -77,7 +77,7 @@ public final class LeadershipTransfer {
         }
         Move move = new Move(member, abandoned);
         movesInFlight.incrementAndGet();
-        var unused = move.moved.whenComplete((moved, failure) -> movesInFlight.decrementAndGet());
+        var _ = move.moved.whenComplete((moved, failure) -> movesInFlight.decrementAndGet());
         if (member == self && pendingTarget().isPresent()) {
             // Too late for a hold. This check follows the count above, and beginUnlessHeld does both in the other
             // order.
@@ -122,7 +122,7 @@ public final class LeadershipTransfer {
                 requestHold(member, leadership.term() + 1);
                 tryAtNanos = now + backoff.next().toNanos();
             }
-            var unused = timer.schedule(this, POLL_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = timer.schedule(this, POLL_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -130,7 +130,7 @@ public final class LeadershipTransfer {
         if (member == self) {
             hold.start(term);
         } else {
-            var unused = HOLD.call(peers, member, term, electionTimeout);
+            var _ = HOLD.call(peers, member, term, electionTimeout);
         }
     }
 

@@ -294,7 +294,7 @@ public final class Membership {
             reached.complete(null);
             return;
         }
-        var unused = timer.schedule(() -> poll(condition, deadlineNanos, reached), POLL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = timer.schedule(() -> poll(condition, deadlineNanos, reached), POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static boolean arePeerUrls(List<String> urls) {

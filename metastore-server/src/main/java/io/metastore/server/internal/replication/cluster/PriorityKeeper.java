@@ -128,7 +128,7 @@ public final class PriorityKeeper {
         Poll poll = new Poll(term, System.nanoTime(), polledCommitIndex);
         polledCommitIndex = raft.committedIndex();
         polling = true;
-        var unused = Completions.callAll(voters, this::request)
+        var _ = Completions.callAll(voters, this::request)
                 .thenAcceptAsync(reports -> decide(poll, reports), maintenance)
                 .exceptionally(failure -> {
                     if (!stopping) {

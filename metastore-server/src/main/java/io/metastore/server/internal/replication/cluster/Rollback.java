@@ -104,7 +104,7 @@ public final class Rollback {
             ready.completeExceptionally(refusal("the cluster is held at feature level " + level + ", but the members "
                     + pending + " are not ready for an older release; start or remove them, and repeat the command"));
         } else {
-            var unused = timer.schedule(() -> await(level, levels, since, ready), POLL_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = timer.schedule(() -> await(level, levels, since, ready), POLL_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

@@ -110,7 +110,7 @@ public final class AutoCompactor {
 
     private void request(long target, String mode) {
         LOG.info("starting auto {} compaction revision={}", mode, target);
-        var unused = compact.apply(target).whenComplete((done, failure) -> {
+        var _ = compact.apply(target).whenComplete((done, failure) -> {
             if (failure == null && done) {
                 compactedTo = target;
                 LOG.info("completed auto {} compaction revision={}", mode, target);

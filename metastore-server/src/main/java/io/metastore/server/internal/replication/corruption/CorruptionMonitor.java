@@ -181,7 +181,7 @@ public final class CorruptionMonitor {
                     localHash,
                     peerHashes);
             if (!isActive(member)) {
-                var unused = submit.apply(new Command.Alarm(AlarmRequest.newBuilder()
+                var _ = submit.apply(new Command.Alarm(AlarmRequest.newBuilder()
                                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                                 .setAlarm(AlarmType.CORRUPT)
                                 .setMemberID(member)

@@ -48,7 +48,7 @@ final class HashJobs {
         }
 
         void releaseAfter(Duration delay) {
-            var unused = timer.schedule(this::release, delay.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = timer.schedule(this::release, delay.toNanos(), TimeUnit.NANOSECONDS);
         }
 
         @SuppressWarnings("ReferenceEquality") // claims share one future
@@ -92,7 +92,7 @@ final class HashJobs {
                 return result.completeExceptionally(failure);
             }
         });
-        var unused = result.exceptionally(failure -> {
+        var _ = result.exceptionally(failure -> {
             if (result.isCancelled()) {
                 task.cancel(true);
             }

@@ -95,9 +95,11 @@ public final class PeerHashes {
 
     private static CompletableFuture<List<PeerHash>> ofAll(
             Collection<Long> members, LongFunction<CompletableFuture<byte[]>> request) {
-        return Completions.callAll(members, member -> request.apply(member)
-                        .thenApply(body -> read(member, body))
-                        .exceptionally(failure -> silent(member, failure)))
+        return Completions.callAll(
+                        members,
+                        member -> request.apply(member)
+                                .thenApply(body -> read(member, body))
+                                .exceptionally(failure -> silent(member, failure)))
                 .thenApply(hashes -> List.copyOf(hashes.values()));
     }
 
@@ -111,7 +113,7 @@ public final class PeerHashes {
                 return CompletableFuture.failedFuture(failure);
             }
             CompletableFuture<Boolean> paused = new CompletableFuture<>();
-            var unused = timer.schedule(() -> paused.complete(true), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = timer.schedule(() -> paused.complete(true), RETRY_MILLIS, TimeUnit.MILLISECONDS);
             return paused.thenCompose(done -> poll(member, revision, lagDeadline, deadline));
         });
     }
@@ -124,7 +126,7 @@ public final class PeerHashes {
     /** Waits until the peer is connected or proves unreachable for now. */
     void awaitConnection(long member) throws InterruptedException {
         try (PeerTransport.Client client = peers.connect(member)) {
-            var unused = client.awaitReachable(member, timeout.toMillis());
+            var _ = client.awaitReachable(member, timeout.toMillis());
         }
     }
 
@@ -162,7 +164,7 @@ public final class PeerHashes {
                 () -> response.completeExceptionally(new PeerException(PeerException.Kind.BUSY, STILL_HASHING)),
                 timeout.toNanos() / 4,
                 TimeUnit.NANOSECONDS);
-        var unused = response.whenComplete((hash, failure) -> {
+        var _ = response.whenComplete((hash, failure) -> {
             timing.cancel(false);
             if (!(failure instanceof PeerException)) {
                 claim.release();

@@ -101,7 +101,7 @@ final class CheckpointWriter {
     private void propose(Command command, List<Clearing> batch, long term) {
         writing = true;
         // Clients cannot renew without a quorum, so that time must not reach the log.
-        var unused = leader.confirmLead()
+        var _ = leader.confirmLead()
                 .thenCompose(confirmed -> leader.readyTerm().equals(OptionalLong.of(term))
                         ? submit.apply(command)
                         : CompletableFuture.<Outcome>failedFuture(EtcdError.LEADER_CHANGED.exception()))

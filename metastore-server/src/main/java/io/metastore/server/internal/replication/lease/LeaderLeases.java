@@ -37,8 +37,10 @@ public final class LeaderLeases implements LeaseAuthority {
                         query -> renewAsLeader(keeper, state, query.getId()));
         // The standby queries leases until it is promoted.
         queries = replica.leader()
-                .register(new PeerMethod<>("LeaseTimeToLive", QUERY, TIMES), query -> keeper.timeToLive(query.getId())
-                        .thenApply(time -> encodeUnless(FenceStatus.of(state) == FenceStatus.SEALED, time)));
+                .register(
+                        new PeerMethod<>("LeaseTimeToLive", QUERY, TIMES),
+                        query -> keeper.timeToLive(query.getId())
+                                .thenApply(time -> encodeUnless(FenceStatus.of(state) == FenceStatus.SEALED, time)));
     }
 
     /** Until a fence is sealed, a refused renewal still extends the lease, so that it survives an aborted promotion. */

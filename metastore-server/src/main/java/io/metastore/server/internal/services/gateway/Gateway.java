@@ -71,6 +71,6 @@ public final class Gateway {
      * Slow; thread-safe.
      */
     public static void prepare() {
-        var unused = Routes.ofEtcd();
+        var _ = Routes.ofEtcd();
     }
 }

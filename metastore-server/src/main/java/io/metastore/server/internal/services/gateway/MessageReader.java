@@ -149,18 +149,16 @@ final class MessageReader {
             EnumValueDescriptor named = field.getEnumType().findValueByName(tokens.text());
             return named == null ? null : (Object) (long) named.getNumber();
         }
-        Object value =
-                switch (field.getType()) {
-                    case BOOL -> kind == Kind.TRUE ? (Object) 1L : kind == Kind.FALSE ? (Object) 0L : null;
-                    case STRING -> kind == Kind.STRING ? tokens.content() : null;
-                    case BYTES -> kind == Kind.STRING ? base64(tokens.content()) : null;
-                    case ENUM ->
-                        kind == Kind.NUMBER ? narrow(number(kind), Integer.MIN_VALUE, Integer.MAX_VALUE) : null;
-                    case INT32 -> narrow(number(kind), Integer.MIN_VALUE, Integer.MAX_VALUE);
-                    case UINT32 -> narrow(number(kind), 0, UINT32_MAX);
-                    case INT64 -> narrow(number(kind), Long.MIN_VALUE, Long.MAX_VALUE);
-                    default -> unsigned(number(kind));
-                };
+        Object value = switch (field.getType()) {
+            case BOOL -> kind == Kind.TRUE ? (Object) 1L : kind == Kind.FALSE ? (Object) 0L : null;
+            case STRING -> kind == Kind.STRING ? tokens.content() : null;
+            case BYTES -> kind == Kind.STRING ? base64(tokens.content()) : null;
+            case ENUM -> kind == Kind.NUMBER ? narrow(number(kind), Integer.MIN_VALUE, Integer.MAX_VALUE) : null;
+            case INT32 -> narrow(number(kind), Integer.MIN_VALUE, Integer.MAX_VALUE);
+            case UINT32 -> narrow(number(kind), 0, UINT32_MAX);
+            case INT64 -> narrow(number(kind), Long.MIN_VALUE, Long.MAX_VALUE);
+            default -> unsigned(number(kind));
+        };
         if (value == null) {
             throw tokens.failure(
                     tokens.position(),

@@ -118,7 +118,7 @@ final class Routes {
         List<String> paths = new ArrayList<>();
         paths.add(pathOf(rule));
         rule.getAdditionalBindingsList().forEach(binding -> paths.add(pathOf(binding)));
-        return paths;
+        return List.copyOf(paths);
     }
 
     /** All of etcd's rules are of one kind: a fixed path, POST, and the whole request as body. */

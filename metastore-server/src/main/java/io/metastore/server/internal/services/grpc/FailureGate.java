@@ -39,7 +39,7 @@ final class FailureGate extends ChannelInboundHandlerAdapter implements ServerIn
         public void channelRead(ChannelHandlerContext connection, Object bytes) {
             if (failed.getAsBoolean()) {
                 ReferenceCountUtil.release(bytes);
-                var unused = connection.close();
+                var _ = connection.close();
             } else {
                 connection.fireChannelRead(bytes);
             }

@@ -188,7 +188,7 @@ public final class GrpcServer implements AutoCloseable {
                 new ConnectionLimit(settings.maxConnections()),
                 new StalledClients(settings.admission()),
                 new FiniteCalls(services));
-        var unused = acceptLoop.scheduleWithFixedDelay(sockets.stalled::check, 1, 1, TimeUnit.SECONDS);
+        var _ = acceptLoop.scheduleWithFixedDelay(sockets.stalled::check, 1, 1, TimeUnit.SECONDS);
         List<SocketAddress> bound = new ArrayList<>();
         Server inProcess = null;
         try {

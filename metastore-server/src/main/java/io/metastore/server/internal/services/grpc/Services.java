@@ -351,7 +351,7 @@ public final class Services {
      */
     private static void requireRules(ServerServiceDefinition service) {
         service.getMethods().forEach(method -> {
-            var unused = AccessRule.of(method.getMethodDescriptor().getFullMethodName());
+            var _ = AccessRule.of(method.getMethodDescriptor().getFullMethodName());
         });
     }
 

@@ -32,19 +32,6 @@ import org.jspecify.annotations.Nullable;
 final class AccessController extends ChannelDuplexHandler {
     private static final String OLD_PREFIX = "/v3beta/";
 
-    private static final String UNKNOWN_HOST = """
-
-            etcd received your request, but the Host header was unrecognized.
-
-            To fix this, choose one of the following options:
-            - Enable TLS, then any HTTPS request will be allowed.
-            - Add the hostname you want to use to the whitelist in settings.
-              - e.g. etcd --host-whitelist %s
-
-            This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-2018-5702).
-
-            """;
-
     private final OriginPolicy origins;
 
     private final @Nullable Site site;
@@ -130,7 +117,7 @@ final class AccessController extends ChannelDuplexHandler {
     private static FullHttpResponse unknownHost(String whitelist) {
         return RequestHandler.error(
                 HttpResponseStatus.MISDIRECTED_REQUEST,
-                UNKNOWN_HOST.formatted('"' + whitelist.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
+                unknownHostMessage('"' + whitelist.replace("\\", "\\\\").replace("\"", "\\\"") + '"'));
     }
 
     /** An HTTP/2 stream has its own pipeline; the TLS handler is in the connection's pipeline. */
@@ -218,5 +205,20 @@ final class AccessController extends ChannelDuplexHandler {
                     .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, origin)
                     .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, "accept, content-type, authorization");
         }
+    }
+
+    private static String unknownHostMessage(String host) {
+        return """
+
+                etcd received your request, but the Host header was unrecognized.
+
+                To fix this, choose one of the following options:
+                - Enable TLS, then any HTTPS request will be allowed.
+                - Add the hostname you want to use to the whitelist in settings.
+                  - e.g. etcd --host-whitelist %s
+
+                This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-2018-5702).
+
+                """.formatted(host);
     }
 }

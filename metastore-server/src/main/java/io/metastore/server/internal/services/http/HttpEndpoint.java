@@ -144,10 +144,7 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
                         context.fireUserEventTriggered(event);
                     }
 
-                    /**
-                     * Usually a connection reset. Netty would log an unhandled exception with its
-                     * full stack trace.
-                     */
+                    // Usually a connection reset. Netty would log an unhandled exception with its full stack trace.
                     @Override
                     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
                         ServingFailures.connectionFailed(cause);

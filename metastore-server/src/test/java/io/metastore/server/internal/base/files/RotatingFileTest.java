@@ -76,8 +76,9 @@ class RotatingFileTest {
             write(file, "a\n");
         }
 
-        assertThat(modes()).hasSize(2).allSatisfy((name, mode) -> assertThat(mode)
-                .isEqualTo("rw-r-----"));
+        assertThat(modes())
+                .hasSize(2)
+                .allSatisfy((name, mode) -> assertThat(mode).isEqualTo("rw-r-----"));
     }
 
     private Map<String, String> modes() throws IOException {

@@ -28,7 +28,7 @@ class CountsTest {
             }
         };
         List<Thread> threads = Stream.generate(() -> new Thread(adding))
-                .filter(thread -> thread.getId() % idSpacing == 0)
+                .filter(thread -> thread.threadId() % idSpacing == 0)
                 .limit(THREADS)
                 .toList();
         threads.forEach(Thread::start);

@@ -92,11 +92,13 @@ class EtcdMetricsTest {
         named.addAll(EtcdMetrics.absent());
 
         assertThat(EtcdMetrics.absent()).isNotEmpty();
-        assertThat(EtcdMetrics.families().keySet()).allSatisfy(family -> assertThat(named)
-                .filteredOn(name -> name.matcher(family).matches())
-                .hasSizeLessThan(2));
-        assertThat(named).allSatisfy(name -> assertThat(EtcdMetrics.families().keySet())
-                .anyMatch(family -> name.matcher(family).matches()));
+        assertThat(EtcdMetrics.families().keySet())
+                .allSatisfy(family -> assertThat(named)
+                        .filteredOn(name -> name.matcher(family).matches())
+                        .hasSizeLessThan(2));
+        assertThat(named)
+                .allSatisfy(name -> assertThat(EtcdMetrics.families().keySet())
+                        .anyMatch(family -> name.matcher(family).matches()));
     }
 
     @Test

@@ -133,8 +133,9 @@ public final class Scrape {
                     while (label.find()) {
                         its.put(label.group(1), label.group(2));
                     }
-                    return labels.entrySet().stream().allMatch(wanted -> its.getOrDefault(wanted.getKey(), "")
-                            .matches(wanted.getValue()));
+                    return labels.entrySet().stream()
+                            .allMatch(wanted ->
+                                    its.getOrDefault(wanted.getKey(), "").matches(wanted.getValue()));
                 });
     }
 

@@ -94,8 +94,10 @@ class SnapshotCommandTest {
         FutureTask<?> start = new FutureTask<>(server::start);
         try (server) {
             new Thread(start, "start").start();
-            Eventually.await(Duration.ofMinutes(1), () -> "this release's level", () -> Files.readString(identity)
-                    .startsWith("format=" + FeatureLevel.supported()));
+            Eventually.await(
+                    Duration.ofMinutes(1),
+                    () -> "this release's level",
+                    () -> Files.readString(identity).startsWith("format=" + FeatureLevel.supported()));
         }
         assertThatThrownBy(start::get).isInstanceOf(ExecutionException.class);
     }

@@ -82,13 +82,15 @@ final class EmbeddedMembers implements Members {
     }
 
     int leader() throws Exception {
-        return Eventually.answer(Client.BOUND, () -> running.keySet().stream()
-                .filter(member -> {
-                    MemberControl control = new MemberControl(server(member));
-                    return control.leaderId() == control.memberId();
-                })
-                .findAny()
-                .orElseThrow());
+        return Eventually.answer(
+                Client.BOUND,
+                () -> running.keySet().stream()
+                        .filter(member -> {
+                            MemberControl control = new MemberControl(server(member));
+                            return control.leaderId() == control.memberId();
+                        })
+                        .findAny()
+                        .orElseThrow());
     }
 
     @Override

@@ -242,12 +242,14 @@ class SkippedRevisionsTest {
             assertThat(valueAt(ours, second)).isEqualTo("second");
 
             theirs.compact(saved);
-            Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> valueAt(ours, saved - 1))
-                    .hasMessage(EtcdError.COMPACTED.text()));
+            Eventually.answer(
+                    Client.BOUND,
+                    () -> assertThatThrownBy(() -> valueAt(ours, saved - 1)).hasMessage(EtcdError.COMPACTED.text()));
             assertThat(valueAt(ours, saved)).isEqualTo("saved");
             theirs.compact(second);
-            Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> valueAt(ours, saved))
-                    .hasMessage(EtcdError.COMPACTED.text()));
+            Eventually.answer(
+                    Client.BOUND,
+                    () -> assertThatThrownBy(() -> valueAt(ours, saved)).hasMessage(EtcdError.COMPACTED.text()));
             ours.awaitVerified(theirs.put("a", "lost"));
 
             source.restore(snapshot);

@@ -192,9 +192,12 @@ class StandbyTest {
         assertThat(ours.command("promote", "--fence").exitCode()).isZero();
 
         for (String url : source.urls()) {
-            Eventually.await(Client.BOUND, () -> "a sealed fence", () -> bodyOf(url + "/health")
-                    .startsWith("{\"health\":\"false\",\"reason\":\"ALARM CORRUPT\","
-                            + "\"detail\":\"fenced by a standby that was promoted;"));
+            Eventually.await(
+                    Client.BOUND,
+                    () -> "a sealed fence",
+                    () -> bodyOf(url + "/health")
+                            .startsWith("{\"health\":\"false\",\"reason\":\"ALARM CORRUPT\","
+                                    + "\"detail\":\"fenced by a standby that was promoted;"));
             assertThat(bodyOf(url + "/readyz"))
                     .contains("[-]data_corruption failed: alarm activated: CORRUPT (fenced by a standby that was");
         }
@@ -229,9 +232,11 @@ class StandbyTest {
             standby.flags.put(Flag.STANDBY_OF, pair.urls().get(0));
             standby.start();
             for (Path member : List.of(standby.dataDir(0), standby.dataDir(1))) {
-                Eventually.await(Client.BOUND, () -> "all addresses in " + member, () -> Files.readAllLines(
-                                member.resolve("member/standby-source"))
-                        .containsAll(pair.urls()));
+                Eventually.await(
+                        Client.BOUND,
+                        () -> "all addresses in " + member,
+                        () -> Files.readAllLines(member.resolve("member/standby-source"))
+                                .containsAll(pair.urls()));
             }
             pair.kill(0);
             assertPromotionFails("--force", "accepts connections");
@@ -241,9 +246,11 @@ class StandbyTest {
     @Test
     void sourceWithANewClientPortIsFoundByItsPeerPort() {
         follow();
-        Eventually.await(Client.BOUND, () -> "the peer URL", () -> Files.readString(
-                        standby.dataDir(0).resolve("member/standby-source"))
-                .contains("peer "));
+        Eventually.await(
+                Client.BOUND,
+                () -> "the peer URL",
+                () -> Files.readString(standby.dataDir(0).resolve("member/standby-source"))
+                        .contains("peer "));
         source.close();
         String moved = "http://127.0.0.1:" + FreePorts.next();
         source.flags.putAll(Map.of(Flag.LISTEN_CLIENT_URLS, moved, Flag.ADVERTISE_CLIENT_URLS, moved));
@@ -271,9 +278,10 @@ class StandbyTest {
         source.close();
         standby.kill(follower);
         // An election can make the command repeat its request.
-        Eventually.answer(Client.BOUND, () -> assertThat(
-                                ours.command("promote", "--force").text())
-                        .containsIgnoringCase("promoted at"))
+        Eventually.answer(
+                        Client.BOUND,
+                        () -> assertThat(ours.command("promote", "--force").text())
+                                .containsIgnoringCase("promoted at"))
                 .containsAnyOf("Member m" + follower + " did not probe", "Already promoted");
     }
 
@@ -375,8 +383,9 @@ class StandbyTest {
                 member.await(status -> status.getPreviousStatesCount() > 0);
             }
         }
-        Eventually.answer(Client.BOUND, () -> assertThat(ours.command("status").text())
-                .contains("standby-previous/revision-2.db on m"));
+        Eventually.answer(
+                Client.BOUND,
+                () -> assertThat(ours.command("status").text()).contains("standby-previous/revision-2.db on m"));
     }
 
     @Test
@@ -509,8 +518,9 @@ class StandbyTest {
                 .setRevision(2)
                 .setSerializable(true)
                 .build();
-        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> direct(0).range(old))
-                .hasMessageContaining("compacted"));
+        Eventually.answer(
+                Client.BOUND,
+                () -> assertThatThrownBy(() -> direct(0).range(old)).hasMessageContaining("compacted"));
         List<String> saved = new ArrayList<>();
         try (BoltFile file = BoltFile.open(standby.dataDir(0).resolve("member/standby-previous/revision-3.db"))) {
             new EtcdSnapshotReader(file)
@@ -708,7 +718,8 @@ class StandbyTest {
                 .setSerializable(true)
                 .build();
         Eventually.answer(
-                Client.BOUND, () -> assertThatThrownBy(() -> direct(member).range(read))
+                Client.BOUND,
+                () -> assertThatThrownBy(() -> direct(member).range(read))
                         .hasMessageContaining(EtcdError.USER_EMPTY.text()));
     }
 
@@ -741,9 +752,10 @@ class StandbyTest {
     }
 
     private void awaitSplitBrain(int value) {
-        Eventually.await(Client.BOUND, () -> "a split brain gauge of " + value, () -> get("/metrics")
-                .body()
-                .contains("\nmetastore_standby_split_brain " + value));
+        Eventually.await(
+                Client.BOUND,
+                () -> "a split brain gauge of " + value,
+                () -> get("/metrics").body().contains("\nmetastore_standby_split_brain " + value));
     }
 
     private int httpStatus(String path) throws Exception {

@@ -47,7 +47,8 @@ class HostLookupTest {
         });
         lookup.refresh();
 
-        assertThat(results).hasSize(2).allMatch(result -> result.getAddressesOrError()
-                .hasValue());
+        assertThat(results)
+                .hasSize(2)
+                .allMatch(result -> result.getAddressesOrError().hasValue());
     }
 }

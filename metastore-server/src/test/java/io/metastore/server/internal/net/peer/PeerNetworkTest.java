@@ -213,8 +213,9 @@ class PeerNetworkTest {
         assertThatThrownBy(() -> second.callWithEntries(11, "ProposeInTerm", new byte[1], BOUND)
                         .get())
                 .cause()
-                .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
-                        .isEqualTo(PeerException.Kind.NOT_LEADER));
+                .isInstanceOfSatisfying(
+                        PeerException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(PeerException.Kind.NOT_LEADER));
     }
 
     @Test
@@ -319,8 +320,9 @@ class PeerNetworkTest {
 
         assertThatThrownBy(() -> second.call(11, "wait", new byte[1], BOUND).get())
                 .cause()
-                .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
-                        .isEqualTo(PeerException.Kind.NOT_SENT));
+                .isInstanceOfSatisfying(
+                        PeerException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(PeerException.Kind.NOT_SENT));
         assertThat(second.callWithEntries(11, "echo", new byte[] {1}, BOUND).get())
                 .as("entries have a separate limit")
                 .containsExactly(1);
@@ -352,10 +354,12 @@ class PeerNetworkTest {
 
         assertThatThrownBy(calls.get(calls.size() - 1)::get)
                 .cause()
-                .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
-                        .isEqualTo(PeerException.Kind.NOT_SENT));
-        assertThat(Eventually.answer(BOUND, () -> second.call(11, "echo", new byte[] {1}, BOUND)
-                        .get()))
+                .isInstanceOfSatisfying(
+                        PeerException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(PeerException.Kind.NOT_SENT));
+        assertThat(Eventually.answer(
+                        BOUND,
+                        () -> second.call(11, "echo", new byte[] {1}, BOUND).get()))
                 .containsExactly(1);
     }
 
@@ -377,9 +381,11 @@ class PeerNetworkTest {
 
         assertThatThrownBy(() -> waiting.get(BOUND.toSeconds(), TimeUnit.SECONDS))
                 .cause()
-                .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
-                        .as("the peer may have executed the call")
-                        .isEqualTo(PeerException.Kind.UNKNOWN));
+                .isInstanceOfSatisfying(
+                        PeerException.class,
+                        failure -> assertThat(failure.kind())
+                                .as("the peer may have executed the call")
+                                .isEqualTo(PeerException.Kind.UNKNOWN));
         Eventually.await(BOUND, () -> "both connections are restored", () -> reaches(second, 11));
     }
 
@@ -398,8 +404,9 @@ class PeerNetworkTest {
         assertThatThrownBy(() ->
                         networks.get(1).call(11, "echo", new byte[1], BOUND).get())
                 .cause()
-                .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
-                        .isEqualTo(PeerException.Kind.NOT_SENT));
+                .isInstanceOfSatisfying(
+                        PeerException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(PeerException.Kind.NOT_SENT));
     }
 
     @Test
@@ -554,8 +561,10 @@ class PeerNetworkTest {
 
             networks.get(4).suggest(99, first);
 
-            Eventually.await(BOUND, () -> "the mismatch", () -> Files.readString(log)
-                    .contains("ignored streaming request; ID mismatch"));
+            Eventually.await(
+                    BOUND,
+                    () -> "the mismatch",
+                    () -> Files.readString(log).contains("ignored streaming request; ID mismatch"));
         } finally {
             TestLogging.restore();
         }

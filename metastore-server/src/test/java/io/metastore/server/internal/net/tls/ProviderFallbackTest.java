@@ -64,8 +64,9 @@ class ProviderFallbackTest {
     }
 
     static Stream<Arguments> unusualForms() {
-        return Stream.of("secp521r1", "Ed25519", "no digitalSignature").flatMap(form -> Stream.of("TLSv1.2", TLS_1_3)
-                .flatMap(version -> Stream.of(true, false).map(client -> Arguments.of(form, version, client))));
+        return Stream.of("secp521r1", "Ed25519", "no digitalSignature")
+                .flatMap(form -> Stream.of("TLSv1.2", TLS_1_3)
+                        .flatMap(version -> Stream.of(true, false).map(client -> Arguments.of(form, version, client))));
     }
 
     @ParameterizedTest

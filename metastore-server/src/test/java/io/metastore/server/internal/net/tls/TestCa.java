@@ -157,12 +157,11 @@ public final class TestCa {
 
     private ContentSigner signer() {
         try {
-            String signature =
-                    switch (algorithm) {
-                        case "EC" -> "SHA256withECDSA";
-                        case "RSA" -> "SHA256withRSA";
-                        default -> algorithm;
-                    };
+            String signature = switch (algorithm) {
+                case "EC" -> "SHA256withECDSA";
+                case "RSA" -> "SHA256withRSA";
+                default -> algorithm;
+            };
             return new JcaContentSignerBuilder(signature).build(keys.getPrivate());
         } catch (OperatorCreationException e) {
             throw new AssertionError(e);

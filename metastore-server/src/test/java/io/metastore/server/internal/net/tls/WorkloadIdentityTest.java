@@ -188,7 +188,9 @@ class WorkloadIdentityTest {
         put(ca.issueFor("", TestCa.uri(LEGACY), TestCa.uri("urn:a\nb")));
 
         Eventually.await(
-                Duration.ofSeconds(20), () -> "the audit line", () -> Files.readString(directory.resolve("audit.log"))
+                Duration.ofSeconds(20),
+                () -> "the audit line",
+                () -> Files.readString(directory.resolve("audit.log"))
                         .contains("\"certificate\":\"" + LEGACY + " urn:a?b\""));
     }
 

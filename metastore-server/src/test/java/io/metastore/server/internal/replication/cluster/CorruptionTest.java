@@ -179,9 +179,9 @@ class CorruptionTest {
 
         // A member that is still compacting does not count towards the majority. The alarm then names the whole
         // cluster.
-        AlarmMember alarm =
-                Eventually.answer(LocalCluster.BOUND, () -> alarms(leader, AlarmRequest.getDefaultInstance())
-                        .get(0));
+        AlarmMember alarm = Eventually.answer(
+                LocalCluster.BOUND,
+                () -> alarms(leader, AlarmRequest.getDefaultInstance()).get(0));
         assertThat(alarm).isIn(corrupt(altered.id()), corrupt(0));
     }
 

@@ -166,8 +166,10 @@ class LeaderChangeTest {
     }
 
     private void awaitSuccessor() {
-        Eventually.await(LocalCluster.BOUND, () -> "a new leader", () -> followers.stream()
-                .anyMatch(LocalMember::leads));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "a new leader",
+                () -> followers.stream().anyMatch(LocalMember::leads));
     }
 
     private static MemberControl control(LocalMember member) {

@@ -245,8 +245,10 @@ class LocalClusterTest {
         LocalMember left = cluster.awaitLeader();
         loseQuorum(left, cluster.awaitFollower());
 
-        Eventually.await(LocalCluster.BOUND, () -> "the member reports that it has no leader", () -> left.get("/health")
-                .equals("503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n"));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "the member reports that it has no leader",
+                () -> left.get("/health").equals("503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n"));
         assertThat(left.get("/health?serializable=true")).startsWith("200 ");
         assertThat(left.get("/livez")).isEqualTo("200 ok\n");
         assertThat(left.hasLocally("before")).isTrue();
@@ -497,8 +499,10 @@ class LocalClusterTest {
         starter.setDaemon(true);
         starter.start();
         try {
-            Eventually.await(LocalCluster.BOUND, () -> "/livez responds", () -> LocalCluster.get(metrics, "/livez")
-                    .equals("200 ok\n"));
+            Eventually.await(
+                    LocalCluster.BOUND,
+                    () -> "/livez responds",
+                    () -> LocalCluster.get(metrics, "/livez").equals("200 ok\n"));
             assertThat(LocalCluster.get(metrics, "/health")).startsWith("503").contains("RAFT NO LEADER");
             assertThat(LocalCluster.get(metrics, "/health?serializable=true")).startsWith("200");
             assertThat(LocalCluster.get(metrics, "/metrics")).startsWith("200").contains("etcd_server_has_leader 0");
@@ -511,7 +515,9 @@ class LocalClusterTest {
     /** Stops the follower of two members. A stopping leader would hand over, and its successor could lead for a moment. */
     private void loseQuorum(LocalMember leader, LocalMember follower) {
         cluster.stop(follower);
-        Eventually.await(LocalCluster.BOUND, () -> "no leader", () -> leader.get("/health")
-                .contains("RAFT NO LEADER"));
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "no leader",
+                () -> leader.get("/health").contains("RAFT NO LEADER"));
     }
 }

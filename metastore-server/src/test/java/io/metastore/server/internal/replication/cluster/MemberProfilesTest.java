@@ -80,9 +80,10 @@ class MemberProfilesTest {
                     .setKey(ByteString.copyFromUtf8("large"))
                     .setValue(ByteString.copyFrom(new byte[7 << 20]))
                     .build();
-            Eventually.answer(LocalCluster.BOUND, () -> KVGrpc.newBlockingStub(
-                            cluster.awaitLeader().channel())
-                    .put(large));
+            Eventually.answer(
+                    LocalCluster.BOUND,
+                    () -> KVGrpc.newBlockingStub(cluster.awaitLeader().channel())
+                            .put(large));
 
             String refusal = catchThrowable(() -> cluster.join(follower.name(), SMALL))
                     .getCause()

@@ -201,8 +201,10 @@ class MembershipTest {
 
         Eventually.answer(LocalCluster.BOUND, () -> promote(follower, added));
 
-        Eventually.await(LocalCluster.BOUND, () -> "the learner becomes a voter", () -> !learner.status()
-                .getIsLearner());
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "the learner becomes a voter",
+                () -> !learner.status().getIsLearner());
     }
 
     @Test
@@ -225,8 +227,10 @@ class MembershipTest {
 
         LocalMember learner = cluster.join("m2", Map.of(Flag.PROMOTE_WHEN_READY, "true"));
 
-        Eventually.await(LocalCluster.BOUND, () -> "the learner becomes a voter", () -> !learner.status()
-                .getIsLearner());
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "the learner becomes a voter",
+                () -> !learner.status().getIsLearner());
         Eventually.await(LocalCluster.BOUND, () -> "the member serves reads", () -> learner.has("before"));
         learner.put("by the new voter");
     }

@@ -710,7 +710,8 @@ class LeaseKeeperTest {
         assertThatThrownBy(future::join)
                 .isInstanceOf(CompletionException.class)
                 .cause()
-                .isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(failure.error())
-                        .isEqualTo(error));
+                .isInstanceOfSatisfying(
+                        EtcdException.class,
+                        failure -> assertThat(failure.error()).isEqualTo(error));
     }
 }

@@ -127,8 +127,10 @@ class ClientBoundsTest {
         assertThat(logins(OTHER).apply(ROOT_PASSWORD)).isEqualTo("OK");
         assertThat(gatewayLogins(OTHER).apply(ROOT_PASSWORD)).contains("\"token\"");
         Function<String, String> later = logins(ONE);
-        Eventually.await(Duration.ofSeconds(30), () -> "the login backoff expires", () -> later.apply(ROOT_PASSWORD)
-                .equals("OK"));
+        Eventually.await(
+                Duration.ofSeconds(30),
+                () -> "the login backoff expires",
+                () -> later.apply(ROOT_PASSWORD).equals("OK"));
     }
 
     @Test

@@ -215,9 +215,10 @@ class ServedFlagsTest {
                     .setRevision(2)
                     .build();
 
-            Eventually.await(Duration.ofSeconds(20), () -> "the first revision is compacted", () -> AuthFixture.failure(
-                            () -> kv.range(old))
-                    .endsWith(EtcdError.COMPACTED.text()));
+            Eventually.await(
+                    Duration.ofSeconds(20),
+                    () -> "the first revision is compacted",
+                    () -> AuthFixture.failure(() -> kv.range(old)).endsWith(EtcdError.COMPACTED.text()));
         }
     }
 

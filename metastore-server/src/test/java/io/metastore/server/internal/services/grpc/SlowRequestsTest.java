@@ -67,18 +67,19 @@ class SlowRequestsTest {
 
         assertThat(logged(applies)).isEmpty();
         List<Map<String, String>> logged = logged(calls);
-        assertThat(logged).allSatisfy(line -> assertThat(line)
-                .containsEntry("msg", "request stats")
-                .containsKeys(
-                        "start time",
-                        "time spent",
-                        "remote",
-                        "response type",
-                        "request count",
-                        "request size",
-                        "response count",
-                        "response size",
-                        "request content"));
+        assertThat(logged)
+                .allSatisfy(line -> assertThat(line)
+                        .containsEntry("msg", "request stats")
+                        .containsKeys(
+                                "start time",
+                                "time spent",
+                                "remote",
+                                "response type",
+                                "request count",
+                                "request size",
+                                "response count",
+                                "response size",
+                                "request content"));
         assertThat(logged)
                 .anySatisfy(line -> assertThat(line)
                         .containsEntry("response type", "/etcdserverpb.KV/Put")

@@ -53,6 +53,6 @@ public final class FirstChanges {
                 left -= 1 + change.keyValueBytes() / BYTES_PER_RECORD;
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 }

@@ -86,12 +86,11 @@ public record RecordHeader(
     }
 
     byte flags() {
-        int flags =
-                switch (kind) {
-                    case CREATION -> CREATION;
-                    case UPDATE -> 0;
-                    case TOMBSTONE -> TOMBSTONE;
-                };
+        int flags = switch (kind) {
+            case CREATION -> CREATION;
+            case UPDATE -> 0;
+            case TOMBSTONE -> TOMBSTONE;
+        };
         return (byte) (supersedes() ? flags | SUPERSEDES : flags);
     }
 

@@ -249,14 +249,13 @@ public final class RangeReader {
 
     /** Ties stay in ascending key order, also in a descending sort: the sort is stable and its input is in key order. */
     private Comparator<KeyVersion> order() {
-        Comparator<KeyVersion> ascending =
-                switch (query.target()) {
-                    case KEY, UNRECOGNIZED -> Comparator.comparing(KeyVersion::key);
-                    case VERSION -> Comparator.comparingLong(KeyVersion::version);
-                    case CREATE -> Comparator.comparingLong(KeyVersion::createRevision);
-                    case MOD -> Comparator.comparingLong(KeyVersion::modRevision);
-                    case VALUE -> KeyVersion::compareValue;
-                };
+        Comparator<KeyVersion> ascending = switch (query.target()) {
+            case KEY, UNRECOGNIZED -> Comparator.comparing(KeyVersion::key);
+            case VERSION -> Comparator.comparingLong(KeyVersion::version);
+            case CREATE -> Comparator.comparingLong(KeyVersion::createRevision);
+            case MOD -> Comparator.comparingLong(KeyVersion::modRevision);
+            case VALUE -> KeyVersion::compareValue;
+        };
         return query.order() == SortOrder.DESCEND ? ascending.reversed() : ascending;
     }
 

@@ -222,12 +222,11 @@ class RecordCacheTest {
                     int number = (int) Math.abs(random.nextGaussian() * 8000);
                     String text = "k".repeat(number % 97) + number;
                     Key key = Key.of(text);
-                    KeyVersion found =
-                            switch (random.nextInt(3)) {
-                                case 0 -> small.get(key);
-                                case 1 -> small.getIfQuick(key);
-                                default -> small.numbers(key);
-                            };
+                    KeyVersion found = switch (random.nextInt(3)) {
+                        case 0 -> small.get(key);
+                        case 1 -> small.getIfQuick(key);
+                        default -> small.numbers(key);
+                    };
                     if (found != null) {
                         hits++;
                         assertThat(found.modRevision()).as("seed %d", seed).isEqualTo(newest.get(text));

@@ -94,9 +94,14 @@ class SourceLoadIT {
         for (int i = 0; i < 100; i++) {
             theirs.put(i + "k".repeat(50_000), "");
         }
-        Eventually.await(Client.BOUND, () -> "events on disk", () -> Stream.of(
-                        standby.dataDir(0).resolve("member/standby").toFile().listFiles())
-                .anyMatch(file -> file.length() > 3_000_000));
+        Eventually.await(
+                Client.BOUND,
+                () -> "events on disk",
+                () -> Stream.of(standby.dataDir(0)
+                                .resolve("member/standby")
+                                .toFile()
+                                .listFiles())
+                        .anyMatch(file -> file.length() > 3_000_000));
         ours.disarm();
         follow();
         assertThat(metric(SNAPSHOTS)).isEqualTo(1);

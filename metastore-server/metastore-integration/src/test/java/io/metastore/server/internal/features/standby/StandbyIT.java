@@ -179,11 +179,14 @@ class StandbyIT {
         ours.await(status -> status.getVerifiedRevision() == last);
         source.kill(0);
         source.start();
-        Eventually.await(Client.BOUND, () -> "leases expire after the promotion", () -> !ours.keys(false)
-                .contains("expires"));
+        Eventually.await(
+                Client.BOUND,
+                () -> "leases expire after the promotion",
+                () -> !ours.keys(false).contains("expires"));
         try (Client restarted = new Client(source.urls().subList(0, 1))) {
-            Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> restarted.put("late", "1"))
-                    .hasMessage(EtcdError.CORRUPT.text()));
+            Eventually.answer(
+                    Client.BOUND,
+                    () -> assertThatThrownBy(() -> restarted.put("late", "1")).hasMessage(EtcdError.CORRUPT.text()));
             assertThat(restarted.all(true).getHeader().getRevision())
                     .as("the fence also stops expiry")
                     .isEqualTo(last);
@@ -211,8 +214,9 @@ class StandbyIT {
     }
 
     private static void awaitFence(Client source) throws Exception {
-        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> source.put("late", "1"))
-                .hasMessage(EtcdError.CORRUPT.text()));
+        Eventually.answer(
+                Client.BOUND,
+                () -> assertThatThrownBy(() -> source.put("late", "1")).hasMessage(EtcdError.CORRUPT.text()));
     }
 
     @Test
@@ -248,12 +252,11 @@ class StandbyIT {
     }
 
     private Members etcd(String kind, int size) {
-        Program program =
-                switch (kind) {
-                    case "etcd" -> Binaries.etcd();
-                    case "old-etcd" -> Binaries.oldEtcd();
-                    default -> new Program("etcd", List.of(kind), Map.of());
-                };
+        Program program = switch (kind) {
+            case "etcd" -> Binaries.etcd();
+            case "old-etcd" -> Binaries.oldEtcd();
+            default -> new Program("etcd", List.of(kind), Map.of());
+        };
         return Members.ofProcesses(new ProcessCluster(
                 program.withFlags("--bcrypt-cost=4", "--heartbeat-interval=50", "--election-timeout=500"),
                 directory.resolve("source"),

@@ -199,9 +199,10 @@ class StandbyMistakesIT {
         if (random.nextBoolean()) {
             sites.runStandby();
         }
-        Eventually.answer(Client.BOUND, () -> assertThat(
-                        sites.ours.command("promote", "--force").text())
-                .containsIgnoringCase("promoted at"));
+        Eventually.answer(
+                Client.BOUND,
+                () -> assertThat(sites.ours.command("promote", "--force").text())
+                        .containsIgnoringCase("promoted at"));
     }
 
     private void dropFlagsWhileLocked() throws Exception {
@@ -258,9 +259,11 @@ class StandbyMistakesIT {
 
     /** No software can stop the source before the promoted cluster has reached it. */
     private void awaitFence() throws Exception {
-        Eventually.answer(Client.BOUND, () -> assertThat(
-                        takesWrites(sites.ours, EtcdError.STANDBY) && !takesWrites(sites.theirs, EtcdError.CORRUPT))
-                .isTrue());
+        Eventually.answer(
+                Client.BOUND,
+                () -> assertThat(takesWrites(sites.ours, EtcdError.STANDBY)
+                                && !takesWrites(sites.theirs, EtcdError.CORRUPT))
+                        .isTrue());
     }
 
     private long loseSourceData() throws IOException {

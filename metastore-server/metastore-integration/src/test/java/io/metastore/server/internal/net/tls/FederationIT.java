@@ -202,8 +202,10 @@ class FederationIT {
 
             List<String> expected = List.of(
                     "KV/Put", "KV/DeleteRange", "\"via\":\"v3lockpb.Lock\"", "\"via\":\"console\"", "Watch/Watch");
-            Eventually.await(Duration.ofSeconds(20), () -> "the audit lines", () -> expected.stream()
-                    .allMatch(Files.readString(audit)::contains));
+            Eventually.await(
+                    Duration.ofSeconds(20),
+                    () -> "the audit lines",
+                    () -> expected.stream().allMatch(Files.readString(audit)::contains));
             assertThat(Files.readAllLines(audit))
                     .filteredOn(line -> line.contains("\"via\""))
                     .allMatch(line -> line.contains("\"certificate\":\"" + GUEST + "\""));

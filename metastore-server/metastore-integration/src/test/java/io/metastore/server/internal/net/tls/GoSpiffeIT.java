@@ -44,7 +44,10 @@ class GoSpiffeIT {
         }
 
         List<String> verdicts = Files.readAllLines(out);
-        assertThat(verdicts).zipSatisfy(all.forms, (verdict, form) -> assertThat(verdict)
-                .startsWith(form.goSpiffeAccepts() ? "accepted" : "rejected"));
+        assertThat(verdicts)
+                .zipSatisfy(
+                        all.forms,
+                        (verdict, form) ->
+                                assertThat(verdict).startsWith(form.goSpiffeAccepts() ? "accepted" : "rejected"));
     }
 }

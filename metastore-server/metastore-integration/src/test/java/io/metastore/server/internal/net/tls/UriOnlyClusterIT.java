@@ -192,10 +192,12 @@ class UriOnlyClusterIT {
     private void put(ProcessMember member, String key) throws Exception {
         Eventually.answer(
                 TIMEOUT,
-                () -> with(member, channel -> kv(channel)
-                        .put(PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8(key))
-                                .build())));
+                () -> with(
+                        member,
+                        channel -> kv(channel)
+                                .put(PutRequest.newBuilder()
+                                        .setKey(ByteString.copyFromUtf8(key))
+                                        .build())));
     }
 
     private boolean has(ProcessMember member, String key) throws Exception {

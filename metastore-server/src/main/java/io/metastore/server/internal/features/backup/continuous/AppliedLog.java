@@ -19,7 +19,7 @@ final class AppliedLog {
 
     /** Waits until Raft has started or the member stops. */
     void awaitOpen() {
-        var unused = reader.join();
+        var _ = reader.join();
     }
 
     void close() {

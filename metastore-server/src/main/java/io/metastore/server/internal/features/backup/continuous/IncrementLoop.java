@@ -133,7 +133,7 @@ final class IncrementLoop implements Runnable {
                 }
                 chain = null;
                 interrupted(reason);
-                var unused = stopped.await(backoff.nextNanos(System.nanoTime()), TimeUnit.NANOSECONDS);
+                var _ = stopped.await(backoff.nextNanos(System.nanoTime()), TimeUnit.NANOSECONDS);
                 start = buffer.begin();
             }
         } catch (IOException failure) {
@@ -305,7 +305,7 @@ final class IncrementLoop implements Runnable {
                     throw new IOException(failure);
                 }
                 LOG.warn("failed to {}, retrying dir={} error={}", action, directory.path(), failure.toString());
-                var unused = stopped.await(backoff.nextNanos(System.nanoTime()), TimeUnit.NANOSECONDS);
+                var _ = stopped.await(backoff.nextNanos(System.nanoTime()), TimeUnit.NANOSECONDS);
             }
         }
     }

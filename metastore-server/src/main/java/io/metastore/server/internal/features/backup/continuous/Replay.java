@@ -153,7 +153,7 @@ final class Replay implements AutoCloseable {
         boolean skips = commands.stream().anyMatch(Command.SkipRevisions.class::isInstance);
         for (Command command : commands.subList(0, Math.max(0, commands.size() - (after.exact() && !skips ? 1 : 0)))) {
             atTarget = state.store().currentRevision() == revision ? snapshot() : null;
-            var unused = state.apply(command, after.index(), after.term());
+            var _ = state.apply(command, after.index(), after.term());
             commit();
             if (state.store().currentRevision() > revision) {
                 return false;
@@ -209,7 +209,7 @@ final class Replay implements AutoCloseable {
             if (isCompaction(command) || state.isBatchLarge()) {
                 commit();
             }
-            var unused = state.apply(command, position.index(), position.term());
+            var _ = state.apply(command, position.index(), position.term());
         }
         commit();
         checkPosition();

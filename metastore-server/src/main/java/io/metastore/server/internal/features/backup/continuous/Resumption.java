@@ -48,7 +48,7 @@ record Resumption(OpenChain chain, boolean extensible) {
             if (done) {
                 return buffer.replayed();
             }
-            var unused = stopped.await(POLL_NANOS, TimeUnit.NANOSECONDS);
+            var _ = stopped.await(POLL_NANOS, TimeUnit.NANOSECONDS);
         }
     }
 

@@ -219,7 +219,7 @@ final class SnapshotLoop implements Runnable {
             if (!increments.activity().isIdleFor(Duration.ofSeconds(1))) {
                 activity.reset();
             }
-            var unused = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = Uninterruptibles.awaitUninterruptibly(stopped, POLL_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 }

@@ -41,7 +41,7 @@ record GuardedTxns(CommandClient client) {
             }
             List<Result> results = new ArrayList<>(run(txns.subList(0, txns.size() / 2)));
             results.addAll(run(txns.subList(txns.size() / 2, txns.size())));
-            return results;
+            return List.copyOf(results);
         }
     }
 

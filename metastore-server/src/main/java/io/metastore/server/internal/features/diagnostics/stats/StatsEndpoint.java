@@ -91,7 +91,7 @@ public final class StatsEndpoint implements Reports {
     private @Nullable Supplier<StatsReport> reportAt(String path, Parameters parsed)
             throws Parameters.WrongParameterException {
         int top = parsed.number("top", DEFAULT_TOP, 1, PrefixQuery.MAX_TOP);
-        switch (path) {
+        return switch (path) {
             case STATS + "prefixes" -> {
                 PrefixQuery query = new PrefixQuery(
                         Key.of(parsed.text("below", "")),
@@ -100,22 +100,20 @@ public final class StatsEndpoint implements Reports {
                         top,
                         PrefixQuery.Order.valueOf(
                                 parsed.oneOf("order", "keys", "bytes").toUpperCase(Locale.ROOT)));
-                return () -> prefixes(query);
+                yield () -> prefixes(query);
             }
             case STATS + "hot-keys" -> {
                 Traffic sampled = sampled();
-                return () -> hotKeys(sampled.report(top));
+                yield () -> hotKeys(sampled.report(top));
             }
             case STATS + "clients" -> {
                 Traffic sampled = sampled();
                 boolean connections =
                         parsed.oneOf("by", "address", "connection").equals("connection");
-                return () -> clients(sampled.report(top), connections);
+                yield () -> clients(sampled.report(top), connections);
             }
-            default -> {
-                return null;
-            }
-        }
+            default -> null;
+        };
     }
 
     private Traffic sampled() throws Parameters.WrongParameterException {

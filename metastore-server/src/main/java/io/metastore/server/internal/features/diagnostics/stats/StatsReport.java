@@ -30,8 +30,8 @@ final class StatsReport {
 
     String json() {
         Map<String, Object> members = new LinkedHashMap<>(facts);
-        tables.forEach(
-                table -> members.put(table.name(), Lists.transform(table.rows(), row -> object(table.columns(), row))));
+        tables.forEach(table ->
+                members.put(table.name(), Lists.transform(table.rows(), row -> object(table.columns(), row))));
         return JsonText.of(members) + "\n";
     }
 

@@ -35,6 +35,7 @@ final class TraceHeaders implements TextMapGetter<Metadata> {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // abstract in the older OpenTelemetry that an application may have
     public Iterable<String> keys(Metadata headers) {
         return KEYS.keySet();
     }

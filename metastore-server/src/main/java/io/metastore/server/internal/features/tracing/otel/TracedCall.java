@@ -83,7 +83,7 @@ final class TracedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
                 super.onCancel();
             }
 
-            /** gRPC closes a call past this wrapper if its handler throws. */
+            // gRPC closes a call past this wrapper if its handler throws.
             @Override
             public void onComplete() {
                 end(Status.UNKNOWN);

@@ -40,7 +40,7 @@ final class SnapshotBarrier {
             } else if (raft.appliedIndex() > applied || raft.isReceivingSnapshot() || applier.isLoading()) {
                 if (first) {
                     // Each attempt waits for a newer index, which a slow member may never reach in time.
-                    var unused = raft.reads().catchUp().thenRun(() -> confirmed.complete(true));
+                    var _ = raft.reads().catchUp().thenRun(() -> confirmed.complete(true));
                 }
                 attempt(confirmed, cancelled, false);
             } else if (raft.latestLeadership().hasLeader()) {

@@ -88,7 +88,7 @@ final class SnapshotDigest {
         FutureTask<Boolean> part = newest;
         part.run(); // a no-op if a helper has started
         try {
-            var unused = part.get();
+            var _ = part.get();
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("the member is shutting down", stopping);

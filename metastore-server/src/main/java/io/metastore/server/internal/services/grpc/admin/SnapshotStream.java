@@ -106,7 +106,7 @@ final class SnapshotStream {
         client.setOnReadyThreshold(READY_BYTES);
         client.setOnReadyHandler(this::resumeSending);
         client.setOnCancelHandler(this::cancelled);
-        var unused = barrier.whenComplete((current, failure) -> {
+        var _ = barrier.whenComplete((current, failure) -> {
             if (failure != null) {
                 end(GrpcErrors.statusOf(failure).asRuntimeException());
                 return;

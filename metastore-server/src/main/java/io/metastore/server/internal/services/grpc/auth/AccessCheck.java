@@ -50,7 +50,7 @@ public final class AccessCheck implements ServerInterceptor {
             case USER, ALARM -> access.requireUser(credentials);
             case EXISTING_USER -> access.requireExistingUser(credentials);
             case NO_BAD_TOKEN -> {
-                var unused = access.callerOf(credentials);
+                var _ = access.callerOf(credentials);
             }
             // Open to all, or checked by the service.
             case OPEN, KEYS, SELF, USER_OF_VALID, ADMIN_OF_VALID, INNER_CALLS -> {}

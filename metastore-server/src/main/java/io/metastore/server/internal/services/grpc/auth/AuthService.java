@@ -106,16 +106,18 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     @Override
     public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> client) {
-        change(new AuthChange.Enable(), client, header -> AuthEnableResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.Enable(),
+                client,
+                header -> AuthEnableResponse.newBuilder().setHeader(header).build());
     }
 
     @Override
     public void authDisable(AuthDisableRequest request, StreamObserver<AuthDisableResponse> client) {
-        change(new AuthChange.Disable(), client, header -> AuthDisableResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.Disable(),
+                client,
+                header -> AuthDisableResponse.newBuilder().setHeader(header).build());
     }
 
     /** If the request has a hash and no password, the hash is stored as sent. */
@@ -183,53 +185,67 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     @Override
     public void userDelete(AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> client) {
-        change(new AuthChange.DeleteUser(request), client, header -> AuthUserDeleteResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.DeleteUser(request),
+                client,
+                header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
     }
 
     @Override
     public void userGrantRole(AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> client) {
-        change(new AuthChange.GrantRole(request), client, header -> AuthUserGrantRoleResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.GrantRole(request),
+                client,
+                header ->
+                        AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
     }
 
     @Override
     public void userRevokeRole(AuthUserRevokeRoleRequest request, StreamObserver<AuthUserRevokeRoleResponse> client) {
-        change(new AuthChange.RevokeRole(request), client, header -> AuthUserRevokeRoleResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.RevokeRole(request),
+                client,
+                header -> AuthUserRevokeRoleResponse.newBuilder()
+                        .setHeader(header)
+                        .build());
     }
 
     @Override
     public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> client) {
-        change(new AuthChange.AddRole(request), client, header -> AuthRoleAddResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.AddRole(request),
+                client,
+                header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
     }
 
     @Override
     public void roleDelete(AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> client) {
-        change(new AuthChange.DeleteRole(request), client, header -> AuthRoleDeleteResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.DeleteRole(request),
+                client,
+                header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
     }
 
     @Override
     public void roleGrantPermission(
             AuthRoleGrantPermissionRequest request, StreamObserver<AuthRoleGrantPermissionResponse> client) {
-        change(new AuthChange.GrantPermission(request), client, header -> AuthRoleGrantPermissionResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.GrantPermission(request),
+                client,
+                header -> AuthRoleGrantPermissionResponse.newBuilder()
+                        .setHeader(header)
+                        .build());
     }
 
     @Override
     public void roleRevokePermission(
             AuthRoleRevokePermissionRequest request, StreamObserver<AuthRoleRevokePermissionResponse> client) {
-        change(new AuthChange.RevokePermission(request), client, header -> AuthRoleRevokePermissionResponse.newBuilder()
-                .setHeader(header)
-                .build());
+        change(
+                new AuthChange.RevokePermission(request),
+                client,
+                header -> AuthRoleRevokePermissionResponse.newBuilder()
+                        .setHeader(header)
+                        .build());
     }
 
     private <R> void change(AuthChange change, StreamObserver<R> client, Function<ResponseHeader, R> response) {

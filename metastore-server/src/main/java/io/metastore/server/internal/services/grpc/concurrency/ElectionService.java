@@ -41,8 +41,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> client) {
         LocalClient self = LocalClient.ofCaller(member);
         LockWaiter waiter = new LockWaiter(self, request.getName());
-        waiting.run(waiter, client, () -> self.leaseOrNew(request.getLease())
-                .thenCompose(lease -> campaign(self, waiter, request, lease)));
+        waiting.run(
+                waiter,
+                client,
+                () -> self.leaseOrNew(request.getLease()).thenCompose(lease -> campaign(self, waiter, request, lease)));
     }
 
     /**

@@ -37,8 +37,11 @@ public final class LockService extends LockGrpc.LockImplBase {
     public void lock(LockRequest request, StreamObserver<LockResponse> client) {
         LocalClient self = LocalClient.ofCaller(member);
         LockWaiter waiter = new LockWaiter(self, request.getName());
-        waiting.run(waiter, client, () -> self.leaseOrNew(request.getLease())
-                .thenCompose(lease -> lock(self, waiter, request.getName(), lease)));
+        waiting.run(
+                waiter,
+                client,
+                () -> self.leaseOrNew(request.getLease())
+                        .thenCompose(lease -> lock(self, waiter, request.getName(), lease)));
     }
 
     private static CompletableFuture<LockResponse> lock(

@@ -258,7 +258,7 @@ public final class RangeStreamCalls {
             }
             // Memory is released under the locks of other streams, so a waiter resumes on the pool.
             Executor executor = next.isDone() ? Runnable::run : readers;
-            var unused = next.thenRunAsync(() -> granted(bytes), executor).exceptionally(failure -> {
+            var _ = next.thenRunAsync(() -> granted(bytes), executor).exceptionally(failure -> {
                 if (!next.isCancelled()) { // the pool's queue is full
                     budget.give(bytes);
                     end(Refusal.READ_QUEUE.refuse().status());

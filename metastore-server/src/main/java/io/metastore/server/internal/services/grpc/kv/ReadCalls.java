@@ -234,7 +234,7 @@ public final class ReadCalls {
                     answer.timer().queued(System.nanoTime() - since);
                     run();
                 };
-                var unused = turn.thenRunAsync(again, task -> readers.threads().execute(answer.client(), task))
+                var _ = turn.thenRunAsync(again, task -> readers.threads().execute(answer.client(), task))
                         .exceptionally(failure -> {
                             accept(Objects.requireNonNullElse(failure.getCause(), failure));
                             return null;

@@ -42,7 +42,7 @@ final class ResponseReservation implements ReadLane.Read {
             if (turn == null) {
                 ready.complete(null);
             } else {
-                var unused = turn.whenComplete((granted, failure) -> {
+                var _ = turn.whenComplete((granted, failure) -> {
                     if (failure == null) {
                         ready.complete(null);
                     } else {

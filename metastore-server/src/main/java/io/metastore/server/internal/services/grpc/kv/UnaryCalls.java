@@ -450,7 +450,7 @@ public final class UnaryCalls {
                 parseAndServe.run();
             } else {
                 Runnable inContext = Context.current().wrap(parseAndServe);
-                var unused = charge.ready().whenCompleteAsync((ready, failure) -> inContext.run(), loop);
+                var _ = charge.ready().whenCompleteAsync((ready, failure) -> inContext.run(), loop);
             }
         }
 

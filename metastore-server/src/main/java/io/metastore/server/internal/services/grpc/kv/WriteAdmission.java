@@ -91,7 +91,7 @@ public final class WriteAdmission {
         Command proposed = command;
         AuthState auth = access.state();
         if (auth.enabled()) {
-            var unused = answer.caller(access, auth);
+            var _ = answer.caller(access, auth);
             access.requireAdmin(answer.credentials());
             proposed = access.asked(answer.credentials(), command);
         }
@@ -187,7 +187,7 @@ public final class WriteAdmission {
             ResponseReservation reservation = new ResponseReservation(command, store, answer);
             gate.linearizable(
                     () -> readers.submit(answer.client(), reservation), reservation.ready()::completeExceptionally);
-            var unused = reservation
+            var _ = reservation
                     .ready()
                     .whenComplete((ready, failure) -> caller.execute(() -> {
                         if (failure == null) {

@@ -120,7 +120,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     private void start(long id, List<Request> requests) {
         renewing.put(id, new ArrayList<>());
-        var unused = CompletableFuture.completedFuture(id)
+        var _ = CompletableFuture.completedFuture(id)
                 .thenCompose(renew::apply)
                 .whenComplete((response, failure) -> run(() -> {
                     requests.forEach(request -> complete(request, response, failure));

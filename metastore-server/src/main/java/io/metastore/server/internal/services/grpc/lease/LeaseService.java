@@ -212,7 +212,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     private void afterStall(Runnable task) {
-        var unused = parts.timer.schedule(task, STALL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = parts.timer.schedule(task, STALL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -283,8 +283,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         CompletableFuture<AuthState> allowed = checked(parts.readers, caller, permit -> permit.refusalToSeeLease(id));
         return allowed.thenCompose(auth -> parts.authority
                 .timeToLive(id)
-                .thenCompose(
-                        known -> readOn(parts.readers, () -> withKeys(timeToLive(request, known), known, auth, caller)))
+                .thenCompose(known ->
+                        readOn(parts.readers, () -> withKeys(timeToLive(request, known), known, auth, caller)))
                 .thenApply(response -> {
                     if (auth.enabled()) {
                         parts.access.requireUnchangedSince(auth);

@@ -76,7 +76,7 @@ final class EventMemory {
             return true;
         }
         turn = next;
-        var unused = next.thenRunAsync(() -> resume(bytes), lane);
+        var _ = next.thenRunAsync(() -> resume(bytes), lane);
         return false;
     }
 

@@ -95,7 +95,7 @@ public final class RequestMemory {
 
         public void release() {
             if (holders.decrementAndGet() == 0 && !granted.cancel(false)) {
-                var unused = turn.thenAccept(Runnable::run);
+                var _ = turn.thenAccept(Runnable::run);
                 share.release(bytes);
             }
         }

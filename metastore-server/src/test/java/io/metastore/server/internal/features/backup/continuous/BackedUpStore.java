@@ -155,9 +155,12 @@ final class BackedUpStore implements AutoCloseable {
     }
 
     void awaitWriterIn(String... methods) {
-        Eventually.await(BOUND, () -> "a writer in " + List.of(methods), () -> threads.stream()
-                .map(thread -> Arrays.toString(thread.getStackTrace()))
-                .anyMatch(stack -> Arrays.stream(methods).allMatch(stack::contains)));
+        Eventually.await(
+                BOUND,
+                () -> "a writer in " + List.of(methods),
+                () -> threads.stream()
+                        .map(thread -> Arrays.toString(thread.getStackTrace()))
+                        .anyMatch(stack -> Arrays.stream(methods).allMatch(stack::contains)));
     }
 
     /** Applies one entry, a second after the previous one. */

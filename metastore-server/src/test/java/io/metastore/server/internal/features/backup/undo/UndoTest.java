@@ -151,8 +151,9 @@ class UndoTest {
     }
 
     private void awaitBackup(long revision) throws Exception {
-        Eventually.answer(Duration.ofSeconds(60), () -> assertThat(run(0, List.of("verify")))
-                .contains("revision is " + revision));
+        Eventually.answer(
+                Duration.ofSeconds(60),
+                () -> assertThat(run(0, List.of("verify"))).contains("revision is " + revision));
     }
 
     private String undo(int exitCode, long revision, String... options) {

@@ -72,9 +72,10 @@ class DowngradeTest {
     }
 
     private static void awaitStorageVersion(EmbeddedMember member, String version) {
-        Eventually.await(Duration.ofSeconds(20), () -> "storage version is " + version, () -> status(member)
-                .getStorageVersion()
-                .equals(version));
+        Eventually.await(
+                Duration.ofSeconds(20),
+                () -> "storage version is " + version,
+                () -> status(member).getStorageVersion().equals(version));
     }
 
     private static void refuses(EmbeddedMember member, DowngradeAction action, String version, EtcdError error) {

@@ -27,7 +27,7 @@ jobs:
       - uses: ./.github/actions/tools
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
       - run: .ci/run
       - name: Run the runbook, which .ci/run skips without root
         run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/manual/runbook
@@ -35,30 +35,6 @@ jobs:
         if: always()
         with:
           name: reports-linux
-          path: '**/target/*-reports/'
-
-  # The packages ship JDK 25.
-  linux-jdk25:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - uses: ./.github/actions/tools
-      - run: |
-          echo "JAVA_HOME=$JAVA_HOME_25_X64" >>"$GITHUB_ENV"
-          echo "$JAVA_HOME_25_X64/bin" >>"$GITHUB_PATH"
-      - run: ./mvnw -B verify
-      - run: ./mvnw -B -Plint test-compile
-      - run: .ci/install-etcd target/etcd
-      - run: ./mvnw -B verify -Pintegration -Dseed=7 -Ddifferential.requests=6000
-        env:
-          METASTORE_ETCD_BIN: ${{ github.workspace }}/target/etcd
-      - uses: actions/upload-artifact@v4
-        if: always()
-        with:
-          name: reports-linux-jdk25
           path: '**/target/*-reports/'
 
   macos:
@@ -71,7 +47,7 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
       - run: ./mvnw -B verify
       - uses: actions/upload-artifact@v4
@@ -148,7 +124,7 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: .ci/outdated libraries
       - run: .ci/outdated patches
 

@@ -156,7 +156,7 @@ public final class HostMeters implements AutoCloseable {
     private static Map<Series, Double> read(Metrics metrics, boolean alsoCustomaryGrpcNames) {
         Map<Series, Double> values = new HashMap<>();
         for (MetricSnapshot family : metrics.snapshot()) {
-            String name = family.getMetadata().getPrometheusName().replaceFirst("^grpc_", GRPC_PREFIX);
+            String name = family.getMetadata().getOriginalName().replaceFirst("^grpc_", GRPC_PREFIX);
             if (name.matches("(etcd|metastore)_.*")) {
                 family.getDataPoints()
                         .forEach(point -> add(values, name, family.getMetadata().getHelp(), point));

@@ -24,6 +24,8 @@ import io.opentelemetry.sdk.trace.ReadableSpan;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.data.SpanData;
+import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import io.opentelemetry.sdk.trace.export.SpanExporter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -48,6 +50,7 @@ import org.slf4j.LoggerFactory;
 class OtlpCollectorTest {
     private static final String SERVICE = "opentelemetry.proto.collector.trace.v1.TraceService";
     private static final List<SpanData> BATCH = List.of(((ReadableSpan) SdkTracerProvider.builder()
+                    .addSpanProcessor(SimpleSpanProcessor.create(SpanExporter.composite()))
                     .build()
                     .get("test")
                     .spanBuilder("my-span")

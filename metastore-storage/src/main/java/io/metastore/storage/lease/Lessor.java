@@ -58,8 +58,8 @@ public final class Lessor {
         this.store = store;
         this.engine = engine;
         this.keys = new LeaseKeys(engine);
-        this.staleCheckpoints = StaleCheckpoints.read(engine);
         load();
+        this.staleCheckpoints = StaleCheckpoints.read(engine, leases);
     }
 
     // Any thread
@@ -240,11 +240,11 @@ public final class Lessor {
      */
     public void reload() {
         keys.forgetAll();
-        staleCheckpoints = StaleCheckpoints.read(engine);
         changes.clear();
         notifications.clear();
         leases.clear();
         load();
+        staleCheckpoints = StaleCheckpoints.read(engine, leases);
         Collection<Lease> now = all();
         listeners.forEach(listener -> listener.reset(now));
     }

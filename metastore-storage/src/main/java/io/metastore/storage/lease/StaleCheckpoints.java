@@ -9,6 +9,7 @@ import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineReader;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -26,11 +27,15 @@ final class StaleCheckpoints {
 
     private StaleCheckpoints() {}
 
-    static StaleCheckpoints read(EngineReader engine) {
+    /** Ignores the row of a lease without a checkpoint: the previous release leaves the row when it clears one. */
+    static StaleCheckpoints read(EngineReader engine, Map<Long, Lease> leases) {
         StaleCheckpoints stored = new StaleCheckpoints();
         try (Cursor cursor = engine.cursor(Bucket.META, PREFIX, PREFIX_END)) {
             while (cursor.next()) {
-                stored.ids.add(ByteBuffer.wrap(cursor.key()).getLong(PREFIX.length));
+                Lease lease = leases.get(ByteBuffer.wrap(cursor.key()).getLong(PREFIX.length));
+                if (lease != null && lease.remainingSeconds() > 0) {
+                    stored.ids.add(lease.id());
+                }
             }
         }
         return stored;

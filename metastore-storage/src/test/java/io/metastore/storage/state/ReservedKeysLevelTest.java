@@ -15,7 +15,10 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.cluster.FeatureLevel;
+import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.lease.Lease;
+import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.MvccConfig;
 import java.nio.file.Path;
 import java.util.List;
@@ -83,6 +86,7 @@ class ReservedKeysLevelTest {
 
         assertThat(staleAfterRestart()).containsExactly(LEASE);
         state.saveTo(directory.resolve("snapshot"));
+        checkpoint(0);
         state.loadFrom(directory.resolve("snapshot"));
         assertThat(state.leases().withStaleCheckpoints()).containsExactly(LEASE);
     }
@@ -94,6 +98,7 @@ class ReservedKeysLevelTest {
 
         holdAt(0);
 
+        assertThat(state.members().levels().level()).isEqualTo(FeatureLevel.RESERVED_KEYS);
         assertThat(staleAfterRestart()).containsExactly(LEASE);
     }
 
@@ -116,6 +121,18 @@ class ReservedKeysLevelTest {
 
         apply(new Command.LeaseRevoke(
                 LeaseRevokeRequest.newBuilder().setID(LEASE).build()));
+
+        assertThat(staleAfterRestart()).isEmpty();
+    }
+
+    @Test
+    void markIsIgnoredIfThePreviousReleaseHasClearedTheCheckpoint() {
+        checkpointAtLevel5();
+        apply(new Command.SkipRevisions(0, 900));
+
+        EngineBatch previousRelease = engine.newBatch();
+        new Lessor(engine).grant(previousRelease, new Lease(LEASE, 60, 0));
+        engine.write(previousRelease);
 
         assertThat(staleAfterRestart()).isEmpty();
     }

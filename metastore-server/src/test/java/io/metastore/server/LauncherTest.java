@@ -284,6 +284,19 @@ class LauncherTest {
         assertThat(outputOf(command)).contains(" -XX:+UseCompactObjectHeaders ");
     }
 
+    @Test
+    void findsTheJdkBehindAVersionManagersShim() throws Exception {
+        Path shim = java(directory.resolve("shim"));
+        Files.writeString(shim, "#!/bin/sh\necho \"    java.home = $SELECTED\" >&2\necho \"$@\"\n");
+        jdk("21", "21.0.2");
+        jdk("25", "25.0.1");
+
+        assertThat(launch(Map.of("METASTORE_JAVA", shim.toString(), "SELECTED", directory + "/21")))
+                .startsWith("metastore: no Java 25 or later found, only 21.0.2 at " + shim);
+        assertThat(launch(Map.of("METASTORE_JAVA", shim.toString(), "SELECTED", directory + "/25")))
+                .contains(" -XX:+UseCompactObjectHeaders ");
+    }
+
     /** Otherwise RocksDB spawns three processes at each start to detect musl. */
     @Test
     void passesTheAbsenceOfMuslToRocksDb() throws Exception {

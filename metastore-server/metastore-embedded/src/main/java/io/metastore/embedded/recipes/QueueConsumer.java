@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
@@ -131,6 +132,7 @@ final class QueueConsumer extends Recipe {
             // A listing without values also lacks the leases.
             scan(async, Query.prefix(keys.claim("")).atRevision(revision), listing::add);
             scan(async, Query.prefix(keys.state("")).atRevision(revision), listing::add);
+            scan(async, Query.prefix(keys.line() + "/").atRevision(revision), listing::add);
             view.reset(listing, revision);
             claims.markRunning();
             listing.clear();
@@ -204,9 +206,11 @@ final class QueueConsumer extends Recipe {
                 && place.isDone()
                 && (place.isCompletedExceptionally() || !place.join().isHeld())) {
             leaveLine();
+            return true;
         }
         return place == null
-                || place.isDone()
+                || (place.state() == Future.State.SUCCESS
+                        && view.hasSeenHandoverTo(place.join().fencingToken()))
                 || ready >= view.idleConsumers()
                 || view.backlogNanos() > HOLDER_GRACE.toNanos();
     }

@@ -67,7 +67,9 @@ final class QueueView {
     private final NavigableSet<Slot> delayed =
             new TreeSet<>(Comparator.comparingLong((Slot slot) -> slot.state().notBeforeMillis())
                     .thenComparing(slot -> slot.id));
-    private final Set<String> idleConsumers = new HashSet<>();
+    /** The keys in the line, with their create revisions. Like the lock, it ignores a key without a lease. */
+    private final Map<String, Long> idleConsumers = new HashMap<>();
+
     private final Set<String> deadLetters = new HashSet<>();
 
     /** The IDs that may have a claim that no worker has received, or a state without a job. */
@@ -135,7 +137,9 @@ final class QueueView {
                         : JobState.parse(entry.value()).withRetryLimited();
             });
         } else if (key.startsWith(keys.line() + "/")) {
-            var _ = entry == null ? idleConsumers.remove(key) : idleConsumers.add(key);
+            var _ = entry == null || entry.leaseId() == 0
+                    ? idleConsumers.remove(key)
+                    : idleConsumers.put(key, entry.createRevision());
         } else if (key.startsWith(keys.deadLetters().job(""))) {
             var _ = entry == null ? deadLetters.remove(key) : deadLetters.add(key);
         }
@@ -246,6 +250,11 @@ final class QueueView {
 
     synchronized int idleConsumers() {
         return idleConsumers.size();
+    }
+
+    /** Whether the copy has seen all earlier holders of the lock leave the line, and so has their claims. */
+    synchronized boolean hasSeenHandoverTo(long fencingToken) {
+        return idleConsumers.values().stream().allMatch(joined -> joined >= fencingToken);
     }
 
     synchronized int deadLetterCount() {

@@ -72,11 +72,15 @@ class QueueAndCacheTest {
         await(() -> client.count(Query.prefix("q/idle/")) == 20);
         int before = transactions();
 
-        client.put("q/jobs/1", "");
-        assertThat(claims.take().id()).isEqualTo("1");
-        await(() -> client.count(Query.prefix("q/idle/")) == 19);
+        // Each job passes the lock on, and its next holder may not have seen the claim yet.
+        for (int job = 1; job <= 15; job++) {
+            int stillIdle = 20 - job;
+            client.put("q/jobs/" + job, "");
+            assertThat(claims.take().id()).isEqualTo(Integer.toString(job));
+            await(() -> client.count(Query.prefix("q/idle/")) == stillIdle);
+        }
 
-        assertThat(transactions() - before).isEqualTo(1);
+        assertThat(transactions() - before).isEqualTo(15);
     }
 
     @Test

@@ -13,7 +13,7 @@ function findOnPath(...names) {
 }
 
 /**
- * This channel drives a stock Firefox, through WebDriver BiDi. It holds Playwright back: version 1.66 sends
+ * This channel drives a stock Firefox, through WebDriver BiDi. It holds Playwright back: version 1.65 sends
  * `emulation.setMediaFeaturesOverride`, which Firefox ESR 153 rejects.
  */
 export const launchFirefox = () =>

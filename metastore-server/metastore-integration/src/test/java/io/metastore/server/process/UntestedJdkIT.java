@@ -15,8 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Trains and starts a member on a JDK after the tested one: the test's own, with another version number and fewer options. */
 @Tag("compat")
@@ -61,7 +59,7 @@ class UntestedJdkIT {
     private static Path home;
     private static Path java;
 
-    static List<String> internalOptions() throws IOException {
+    private static List<String> internalOptions() throws IOException {
         Path sources = Path.of("src/main/dist");
         String scripts = Files.readString(sources.resolve("bin/metastore"))
                 + Files.readString(sources.resolve("libexec/train.sh"));
@@ -89,17 +87,16 @@ class UntestedJdkIT {
         assertSucceeds(train);
     }
 
-    @ParameterizedTest
-    @MethodSource("internalOptions")
-    void trainedMemberStartsIfTheJdkRejects(String option) throws Exception {
-        Path classes = directory.resolve(option + ".classes");
+    @Test
+    void trainedMemberStartsIfTheJdkRejectsEveryInternalOption() throws Exception {
+        Path classes = directory.resolve("classes");
         Program program = Program.of("metastore", home.resolve("bin/etcd"))
                 .withFlags("--memory-budget=256MiB")
                 .withEnvironment("METASTORE_JAVA", java.toString())
-                .withEnvironment("REJECTED", option)
+                .withEnvironment("REJECTED", String.join(" ", internalOptions()))
                 .withEnvironment("METASTORE_JAVA_OPTS", "-Xlog:class+load:file=" + classes);
 
-        try (ProcessMember member = new ProcessMember(program, directory.resolve(option)).start()) {
+        try (ProcessMember member = new ProcessMember(program, directory.resolve("member")).start()) {
             member.stop();
         }
 

@@ -2,6 +2,7 @@ package io.metastore.embedded.recipes;
 
 import static java.util.Objects.requireNonNull;
 
+import io.metastore.api.LockQueue;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.embedded.internal.keys.StoredKeyValue;
@@ -67,7 +68,7 @@ final class QueueView {
     private final NavigableSet<Slot> delayed =
             new TreeSet<>(Comparator.comparingLong((Slot slot) -> slot.state().notBeforeMillis())
                     .thenComparing(slot -> slot.id));
-    /** The keys in the line, with their create revisions. Like the lock, it ignores a key without a lease. */
+    /** The keys of the waiters in the line, with their create revisions. */
     private final Map<String, Long> idleConsumers = new HashMap<>();
 
     private final Set<String> deadLetters = new HashSet<>();
@@ -137,7 +138,8 @@ final class QueueView {
                         : JobState.parse(entry.value()).withRetryLimited();
             });
         } else if (key.startsWith(keys.line() + "/")) {
-            var _ = entry == null || entry.leaseId() == 0
+            String suffix = key.substring(keys.line().length() + 1);
+            var _ = entry == null || !LockQueue.isWaiter(suffix, entry.leaseId())
                     ? idleConsumers.remove(key)
                     : idleConsumers.put(key, entry.createRevision());
         } else if (key.startsWith(keys.deadLetters().job(""))) {

@@ -171,9 +171,14 @@ final class Claims {
 
     private void deleteState(Job orphan) {
         String key = keys.state(orphan.id());
-        var _ = calls.commitFirst(List.of(
-                Txn.when(Condition.modifiedAt(key, orphan.stateRevision()), Condition.absent(keys.job(orphan.id())))
-                        .then(Op.delete(key))));
+        var _ = calls.commitFirst(List.of(Txn.when(
+                                Condition.modifiedAt(key, orphan.stateRevision()),
+                                Condition.absent(keys.job(orphan.id())))
+                        .then(Op.delete(key))))
+                .exceptionally(failure -> {
+                    view.checkAgain(orphan.id());
+                    return Optional.empty();
+                });
     }
 
     void onCompleted(Claim claim) {

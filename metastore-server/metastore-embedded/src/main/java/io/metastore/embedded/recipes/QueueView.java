@@ -223,6 +223,11 @@ final class QueueView {
         unchecked.clear();
     }
 
+    /** Makes the next {@link #takeLeftovers} look at this ID again. */
+    synchronized void checkAgain(String id) {
+        unchecked.add(id);
+    }
+
     /** Counts the free jobs that are due. */
     synchronized int readyCount() {
         while (millisUntilDue() <= 0) {

@@ -5,16 +5,16 @@ import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.client.Txn;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -149,7 +149,8 @@ public final class Workers implements AutoCloseable {
         try {
             boolean moved = moveToDeadLetters(job, Ascii.truncate(error, MAX_ERROR_CHARS, "..."));
             if (moved) {
-                queue.failures.add(job.attempt() == maxAttempts ? 1 : 0);
+                // Closing an open claim counts it.
+                queue.failures.add(job.attempt() == maxAttempts && !job.isOpen() ? 1 : 0);
                 LOG.error(
                         "a job is now a dead letter queue={} id={} error={}",
                         queue.keys.prefix(),
@@ -168,39 +169,38 @@ public final class Workers implements AutoCloseable {
         }
     }
 
+    /** The request that writes the dead letter also deletes the job, so no failure can leave both. */
     private boolean moveToDeadLetters(Claim job, String error) {
         QueueKeys dead = queue.keys.deadLetters();
         try {
-            return job.complete(tx -> {
-                String id = deadId(job, other -> tx.get(dead.job(other)).isEmpty());
-                tx.put(dead.job(id), job.valueBytes());
-                tx.put(dead.error(id), error);
-            });
+            return job.complete(tx -> tx.put(dead.job(putError(tx, job, error)), job.valueBytes()));
         } catch (RejectedException rejected) {
             if (rejected.reason() != Reason.INVALID_REQUEST) {
                 throw rejected;
             }
         }
-        // The value leaves no room in a request, so it gets one of its own. A later claim finds this copy, and repeats
-        // the steps.
+        // The value leaves little room in a request, so it moves alone. Closing the claim deletes its key, and the
+        // consumers delete a state without a job.
         MetaStoreClient client = queue.client;
-        String id = deadId(
-                job,
-                other -> client.get(dead.job(other))
-                        .filter(found -> !Arrays.equals(found.valueBytes(), job.valueBytes()))
-                        .isEmpty());
-        return Stream.of(Op.put(dead.error(id), error), Op.put(dead.job(id), job.valueBytes()))
-                        .allMatch(put -> client.commit(Txn.when(job.guard(), job.jobIsUnchanged())
-                                        .then(put))
-                                .succeeded())
-                && job.complete();
+        String letter = dead.job(client.transact(tx -> {
+            tx.require(job.guard());
+            tx.require(job.jobIsUnchanged());
+            return putError(tx, job, error);
+        }));
+        Txn move = Txn.when(job.jobIsUnchanged())
+                .then(Op.put(letter, job.valueBytes()), Op.delete(queue.keys.job(job.id())));
+        // The response can be that of a second copy of the request.
+        return client.commit(move).succeeded() || client.count(Query.key(letter)) > 0;
     }
 
-    private static String deadId(Claim job, Predicate<String> isFree) {
+    /** Returns the dead letter's ID, which is the job's unless an earlier dead letter has that. */
+    private String putError(Transaction tx, Claim job, String error) {
+        QueueKeys dead = queue.keys.deadLetters();
         String id = job.id();
-        while (!isFree.test(id)) {
-            id += "-" + job.fencingToken();
+        while (tx.get(dead.job(id)).isPresent()) {
+            id += "-" + job.job.revision();
         }
+        tx.put(dead.error(id), error);
         return id;
     }
 

@@ -175,7 +175,12 @@ class QueueAndCacheTest {
                 assertThat(letter.valueBytes().length).isEqualTo(bytes);
                 assertThat(letter.error().orElseThrow()).contains("expected by the test");
                 assertThat(dead.size()).isOne();
+                long moved =
+                        client.get("q/dead/jobs/" + letter.id()).orElseThrow().createRevision();
+                assertThat(client.count(Query.prefix("q/jobs/").atRevision(moved)))
+                        .isZero();
             }
+            await(() -> client.count(Query.prefix("q/claims/")) + client.count(Query.prefix("q/state/")) == 0);
         }
     }
 

@@ -56,6 +56,10 @@ class QueueSimulationTest {
     private static final int CLIENTS = 3;
     private static final int JOBS = 60;
     private static final int ATTEMPTS = 3;
+    private static final int MAX_REQUEST_BYTES = 16_384;
+
+    /** A job with this padding fits into one request with a short error, but not with its handler's. */
+    private static final String PADDING = " ".repeat(MAX_REQUEST_BYTES - 1000);
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -64,8 +68,10 @@ class QueueSimulationTest {
         ManagedChannel channel = Grpc.newChannelBuilder(url.getAuthority(), InsecureChannelCredentials.create())
                 .build();
         ExecutorService threads = Executors.newFixedThreadPool(4);
-        try (MetaStore store =
-                MetaStore.inMemory().listen(url).flags("--unsafe-no-fsync").start()) {
+        try (MetaStore store = MetaStore.inMemory()
+                .listen(url)
+                .flags("--unsafe-no-fsync", "--max-request-bytes=" + MAX_REQUEST_BYTES)
+                .start()) {
             long first = Long.getLong("seed", 7);
             System.out.println("first seed " + first);
             List<Future<Boolean>> histories = LongStream.range(first, first + Integer.getInteger("queue.seeds", 4))
@@ -97,9 +103,12 @@ class QueueSimulationTest {
             Set<String> unknown = new HashSet<>();
             for (int job = 0; job < JOBS; job++) {
                 int client = random.nextInt(CLIENTS);
-                String value = (job % 10 == 0 ? "poison" : "job") + job;
+                String value = (job % 5 == 0 ? "poison" : "job") + job;
                 try {
-                    queues.get(client).add(value, Duration.ofMillis(random.nextInt(4) == 0 ? 200 : 0));
+                    queues.get(client)
+                            .add(
+                                    job % 10 == 0 ? value + PADDING : value,
+                                    Duration.ofMillis(random.nextInt(4) == 0 ? 200 : 0));
                     added.add(value);
                 } catch (OutcomeUnknownException failure) {
                     unknown.add(value);
@@ -116,12 +125,12 @@ class QueueSimulationTest {
                 }
             }
             network.heal();
-            await(() -> direct.count(Query.prefix("q/jobs/")) == 0);
+            await(() -> direct.count(Query.prefix("q/jobs/")) + direct.count(Query.prefix("q/state/")) == 0);
             queues.forEach(WorkQueue::close);
 
             List<KeyValue> completed = direct.scan("done/").stream().toList();
             List<String> finished = Stream.concat(completed.stream(), direct.scan("q/dead/jobs/").stream())
-                    .map(KeyValue::value)
+                    .map(entry -> entry.value().strip())
                     .toList();
             assertThat(finished)
                     .as("seed %d", seed)
@@ -133,6 +142,9 @@ class QueueSimulationTest {
                     .hasSizeGreaterThan(JOBS / 3)
                     .allMatch(result -> result.version() == 1 && result.value().startsWith("job"));
             assertThat(direct.scan("q/state/")).isEmpty();
+            assertThat(direct.count(Query.prefix("q/dead/errors/")))
+                    .as("seed %d", seed)
+                    .isEqualTo(finished.size() - completed.size());
             return true;
         }
     }
@@ -142,7 +154,7 @@ class QueueSimulationTest {
         queue.consume(2, ATTEMPTS, job -> {
             Thread.sleep(random.nextInt(30));
             if (job.value().startsWith("poison") || random.nextInt(8) == 0) {
-                throw new IOException("expected by the test");
+                throw new IOException("expected by the test ".repeat(50));
             }
             job.complete(Op.put("done/" + job.id(), job.value()));
         });

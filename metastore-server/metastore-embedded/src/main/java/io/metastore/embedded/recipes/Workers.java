@@ -1,14 +1,8 @@
 package io.metastore.embedded.recipes;
 
-import com.google.common.base.Ascii;
-import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
-import io.metastore.embedded.client.Op;
-import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
-import io.metastore.embedded.client.Transaction;
-import io.metastore.embedded.client.Txn;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,7 +18,6 @@ import org.slf4j.LoggerFactory;
 public final class Workers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Workers.class);
     private static final Duration ERROR_PAUSE = Duration.ofSeconds(1);
-    private static final int MAX_ERROR_CHARS = 1000;
 
     /** Runs one job. Several threads call it at once. */
     @FunctionalInterface
@@ -133,22 +126,25 @@ public final class Workers implements AutoCloseable {
         if (job.attempt() == maxAttempts && job.isOpen()) {
             bury(job, error, failure);
         } else {
-            LOG.warn(
-                    "a job has failed queue={} id={} attempt={} error={}",
-                    queue.keys.prefix(),
-                    job.id(),
-                    job.attempt(),
-                    error,
-                    failure);
+            logFailure(job, error, failure);
         }
+    }
+
+    private void logFailure(Claim job, String error, @Nullable Throwable cause) {
+        LOG.warn(
+                "a job has failed queue={} id={} attempt={} error={}",
+                queue.keys.prefix(),
+                job.id(),
+                job.attempt(),
+                error,
+                cause);
     }
 
     /** Moves the job to the dead letters. If that fails, the job returns to the queue, and its next claim tries again. */
     private void bury(Claim job, String error, @Nullable Throwable cause) {
         var _ = Thread.interrupted();
         try {
-            boolean moved = moveToDeadLetters(job, Ascii.truncate(error, MAX_ERROR_CHARS, "..."));
-            if (moved) {
+            if (new DeadLetterMove(queue.client, queue.keys, job, error).run()) {
                 // Closing an open claim counts it.
                 queue.failures.add(job.attempt() == maxAttempts && !job.isOpen() ? 1 : 0);
                 LOG.error(
@@ -157,6 +153,8 @@ public final class Workers implements AutoCloseable {
                         job.id(),
                         error,
                         cause);
+            } else {
+                logFailure(job, error, cause);
             }
         } catch (MetaStoreException failure) {
             LOG.error(
@@ -167,41 +165,6 @@ public final class Workers implements AutoCloseable {
                     failure.getMessage(),
                     cause);
         }
-    }
-
-    /** The request that writes the dead letter also deletes the job, so no failure can leave both. */
-    private boolean moveToDeadLetters(Claim job, String error) {
-        QueueKeys dead = queue.keys.deadLetters();
-        try {
-            return job.complete(tx -> tx.put(dead.job(putError(tx, job, error)), job.valueBytes()));
-        } catch (RejectedException rejected) {
-            if (rejected.reason() != Reason.INVALID_REQUEST) {
-                throw rejected;
-            }
-        }
-        // The value leaves little room in a request, so it moves alone. Closing the claim deletes its key, and the
-        // consumers delete a state without a job.
-        MetaStoreClient client = queue.client;
-        String letter = dead.job(client.transact(tx -> {
-            tx.require(job.guard());
-            tx.require(job.jobIsUnchanged());
-            return putError(tx, job, error);
-        }));
-        Txn move = Txn.when(job.jobIsUnchanged())
-                .then(Op.put(letter, job.valueBytes()), Op.delete(queue.keys.job(job.id())));
-        // The response can be that of a second copy of the request.
-        return client.commit(move).succeeded() || client.count(Query.key(letter)) > 0;
-    }
-
-    /** Returns the dead letter's ID, which is the job's unless an earlier dead letter has that. */
-    private String putError(Transaction tx, Claim job, String error) {
-        QueueKeys dead = queue.keys.deadLetters();
-        String id = job.id();
-        while (tx.get(dead.job(id)).isPresent()) {
-            id += "-" + job.job.revision();
-        }
-        tx.put(dead.error(id), error);
-        return id;
     }
 
     /**

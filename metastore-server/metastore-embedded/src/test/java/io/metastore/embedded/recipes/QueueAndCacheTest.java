@@ -42,6 +42,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("long")
 @Isolated("consumers repeat their claims while other tests delay their watches")
@@ -158,29 +160,42 @@ class QueueAndCacheTest {
                 .allMatch(state -> state.value().startsWith("0 "));
     }
 
-    @Test
-    void jobThatLeavesNoRoomForItsErrorBecomesADeadLetter() throws Exception {
-        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
+    @ParameterizedTest
+    @CsvSource({
+        "q/, 0, ''",
+        "a/long/prefix/for/the/queue/of/a/service/, 0, ''",
+        "q/, 400, 'java.lang.IllegalStateException: expected by the test'",
+        "q/dead/, 400, 'java.lang.IllegalStateException: expected by the test'"
+    })
+    void largeJobMovesToTheDeadLettersInOneRevisionAndLeavesNothing(String prefix, int room, String errorStart)
+            throws Exception {
+        try (WorkQueue queue = WorkQueue.on(client, prefix, LONG)) {
             int bytes = 3 << 19; // the request limit
             while (catchThrowable(addOf(queue, bytes)) != null) {
                 bytes -= 16;
             }
+            KeyValue largest =
+                    client.scan(prefix + "jobs/").stream().findFirst().orElseThrow();
+            String id = largest.key().substring((prefix + "jobs/").length());
+            client.put(largest.key(), new byte[bytes - room]);
+            if (prefix.endsWith("dead/")) {
+                client.put(prefix + "errors/" + id, "an earlier error");
+            }
             queue.consume(1, 1, job -> {
-                throw new IllegalStateException("expected by the test ".repeat(40));
+                throw new IllegalStateException("expected by the test ".repeat(50));
             });
-            await(() -> queue.size() == 0);
+            await(() -> Stream.of("jobs/", "claims/", "state/")
+                    .allMatch(part -> client.count(Query.prefix(prefix + part)) == 0));
 
+            long moved = client.get(prefix + "dead/jobs/" + id).orElseThrow().createRevision();
+            assertThat(client.count(Query.key(largest.key()).atRevision(moved))).isZero();
+            assertThat(client.scan(prefix + "errors/")).isEmpty();
             try (WorkQueue dead = queue.deadLetters();
                     Claim letter = dead.take()) {
-                assertThat(letter.valueBytes().length).isEqualTo(bytes);
-                assertThat(letter.error().orElseThrow()).contains("expected by the test");
+                assertThat(letter.valueBytes().length).isEqualTo(bytes - room);
+                assertThat(letter.error().orElse("")).startsWith(errorStart);
                 assertThat(dead.size()).isOne();
-                long moved =
-                        client.get("q/dead/jobs/" + letter.id()).orElseThrow().createRevision();
-                assertThat(client.count(Query.prefix("q/jobs/").atRevision(moved)))
-                        .isZero();
             }
-            await(() -> client.count(Query.prefix("q/claims/")) + client.count(Query.prefix("q/state/")) == 0);
         }
     }
 

@@ -23,6 +23,7 @@ import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.Query;
+import io.metastore.embedded.client.QueueFullException;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.recipes.WorkQueue;
@@ -113,7 +114,8 @@ class QueueSimulationTest {
                 } catch (OutcomeUnknownException failure) {
                     unknown.add(value);
                 } catch (RejectedException neverAdded) {
-                    // The check below finds the job if it was.
+                    // The check below finds the job if it was. After NOSPACE, a client refuses all jobs for a second.
+                    Thread.sleep(neverAdded instanceof QueueFullException ? 1000 : 0);
                 }
                 switch (random.nextInt(12)) {
                     case 0 ->

@@ -1,0 +1,76 @@
+package io.metastore.embedded.recipes;
+
+import com.google.common.base.Ascii;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.Query;
+import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.Txn;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Moves a job to the dead letters. One request writes the letter and its error and deletes the job, so no failure leaves a part. */
+record DeadLetterMove(MetaStoreClient client, QueueKeys keys, Claim job, String error) {
+    private static final int MAX_ERROR_CHARS = 1000;
+
+    /** Returns false if the claim is lost, or another client has deleted or replaced the job. */
+    boolean run() {
+        QueueKeys dead = keys.deadLetters();
+        try {
+            return job.complete(tx -> {
+                String id = freeId(letter -> tx.get(letter).isPresent());
+                tx.put(dead.job(id), job.valueBytes());
+                tx.put(dead.error(id), shortError(MAX_ERROR_CHARS));
+            });
+        } catch (RejectedException rejected) {
+            if (rejected.reason() != Reason.INVALID_REQUEST) {
+                throw rejected;
+            }
+        }
+        // The value leaves little room in a request, and only the server knows the limit.
+        String id = freeId(this::exists);
+        for (int errorChars = MAX_ERROR_CHARS; ; errorChars /= 4) {
+            try {
+                // The response can be that of a second copy of the request.
+                return client.commit(smallestMove(id, errorChars)).succeeded() || exists(dead.job(id));
+            } catch (RejectedException rejected) {
+                if (rejected.reason() != Reason.INVALID_REQUEST || errorChars == 0) {
+                    throw rejected;
+                }
+            }
+        }
+    }
+
+    /** Leaves the claim's key to {@link Claim#close}, and the state to the consumers, which delete one that has no job. */
+    private Txn smallestMove(String id, int errorChars) {
+        QueueKeys dead = keys.deadLetters();
+        List<Op> writes =
+                new ArrayList<>(List.of(Op.put(dead.job(id), job.valueBytes()), Op.delete(keys.job(job.id()))));
+        if (errorChars > 0) {
+            writes.add(Op.put(dead.error(id), shortError(errorChars)));
+        }
+        if (keys.holdsDeadLetters()) {
+            writes.add(Op.delete(keys.error(job.id())));
+        }
+        return new Txn(List.of(job.jobIsUnchanged()), writes, List.of());
+    }
+
+    private String shortError(int chars) {
+        return Ascii.truncate(error, chars, "...");
+    }
+
+    /** The letter has the job's ID, unless an earlier letter has that. */
+    private String freeId(Predicate<String> exists) {
+        String id = job.id();
+        while (exists.test(keys.deadLetters().job(id))) {
+            id += "-" + job.fencingToken();
+        }
+        return id;
+    }
+
+    private boolean exists(String key) {
+        return client.count(Query.key(key)) > 0;
+    }
+}

@@ -207,7 +207,9 @@ final class Claims {
         giveBack(
                 job,
                 owner,
-                job.attempts() <= 1 ? Op.delete(key) : Op.put(key, new JobState(job.attempts() - 1, 0).format()));
+                job.attempts() <= 1 || job.revision() == 0
+                        ? Op.delete(key)
+                        : Op.put(key, new JobState(job.attempts() - 1, 0).format()));
     }
 
     @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity

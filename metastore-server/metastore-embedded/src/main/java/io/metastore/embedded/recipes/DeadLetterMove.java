@@ -1,6 +1,7 @@
 package io.metastore.embedded.recipes;
 
 import com.google.common.base.Ascii;
+import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
@@ -15,7 +16,7 @@ import java.util.function.Predicate;
 record DeadLetterMove(MetaStoreClient client, QueueKeys keys, Claim job, String error) {
     private static final int MAX_ERROR_CHARS = 1000;
 
-    /** Returns false if the claim is lost, or another client has deleted or replaced the job. */
+    /** Returns whether the job has moved. A lost claim, or a change of the job by another client, can prevent that. */
     boolean run() {
         QueueKeys dead = keys.deadLetters();
         try {
@@ -34,7 +35,7 @@ record DeadLetterMove(MetaStoreClient client, QueueKeys keys, Claim job, String 
         for (int errorChars = MAX_ERROR_CHARS; ; errorChars /= 4) {
             try {
                 // The response can be that of a second copy of the request.
-                return client.commit(smallestMove(id, errorChars)).succeeded() || exists(dead.job(id));
+                return client.commit(smallMove(id, errorChars)).succeeded() || exists(dead.job(id));
             } catch (RejectedException rejected) {
                 if (rejected.reason() != Reason.INVALID_REQUEST || errorChars == 0) {
                     throw rejected;
@@ -43,18 +44,23 @@ record DeadLetterMove(MetaStoreClient client, QueueKeys keys, Claim job, String 
         }
     }
 
-    /** Leaves the claim's key to {@link Claim#close}, and the state to the consumers, which delete one that has no job. */
-    private Txn smallestMove(String id, int errorChars) {
+    /**
+     * Leaves the claim's key to {@link Claim#close}, and the state to the consumers, which delete one that has no job. Without an
+     * error, it keeps only the condition that makes it apply once, so that the largest jobs fit.
+     */
+    private Txn smallMove(String id, int errorChars) {
         QueueKeys dead = keys.deadLetters();
+        List<Condition> conditions = new ArrayList<>(List.of(job.jobIsUnchanged()));
         List<Op> writes =
                 new ArrayList<>(List.of(Op.put(dead.job(id), job.valueBytes()), Op.delete(keys.job(job.id()))));
         if (errorChars > 0) {
+            conditions.addAll(List.of(job.guard(), Condition.absent(dead.job(id))));
             writes.add(Op.put(dead.error(id), shortError(errorChars)));
         }
         if (keys.holdsDeadLetters()) {
             writes.add(Op.delete(keys.error(job.id())));
         }
-        return new Txn(List.of(job.jobIsUnchanged()), writes, List.of());
+        return new Txn(conditions, writes, List.of());
     }
 
     private String shortError(int chars) {

@@ -21,6 +21,7 @@ import io.metastore.embedded.internal.setup.TestAuthority;
 import io.metastore.embedded.testing.ClientCertificate;
 import io.metastore.embedded.testing.TestCluster;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -155,6 +156,8 @@ class AutoConfigurationTest {
                 "metastore.peer-tls.key=" + issued.key(),
                 "metastore.peer-tls.trusted-ca=" + ca.certificate());
         var starting = CompletableFuture.supplyAsync(() -> member.apply("b"));
+        // Two applications in one JVM cannot set up Logback at the same time.
+        await("b has passed that step", () -> starting.isDone() || Files.exists(directory.resolve("b")));
         try (var a = member.apply("a")) {
             var remote = MetaStore.remote(a.getBean(MetaStore.class).clientEndpoints())
                     .trustedCa(ca.certificate());

@@ -51,6 +51,8 @@ class RedeploymentTest {
         Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> complaints.add(thread + ": " + thrown));
         tomcat.setBaseDir(home.toString());
         tomcat.getHost().setAutoDeploy(false);
+        // Tomcat's periodic task borrows the application's class loader, and Tomcat then reports its own thread.
+        tomcat.getEngine().setBackgroundProcessorDelay(-1);
         tomcat.setPort(0);
         tomcat.getConnector().setProperty("address", "127.0.0.1");
         tomcat.start();

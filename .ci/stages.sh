@@ -26,7 +26,7 @@ buffered() {
   cat "$log"
 }
 
-# Gives a background command only spare CPU time, so it must have no timeout.
+# Gives a background command only spare CPU time, so any timeout must outlast the stages beside it.
 when_idle() {
   renice -n 19 -p "$BASHPID" >/dev/null || true
   buffered "$@"

@@ -8,7 +8,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>protobuf-3</artifactId>
-  <description>A host with older protobuf, gRPC and JUnit</description>
+  <description>A host with older protobuf, gRPC, RocksDB and JUnit</description>
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -32,6 +32,12 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
       <version>3.25.5</version>
+    </dependency>
+    <!-- The oldest version that docs/embedding.md promises. -->
+    <dependency>
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <version>10.1.3</version>
     </dependency>
     <dependency>
       <groupId>io.etcd</groupId>

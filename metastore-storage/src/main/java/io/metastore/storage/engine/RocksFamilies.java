@@ -114,9 +114,11 @@ final class RocksFamilies {
         Properties text = new Properties();
         text.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.1");
         // A compaction holds the index of its output in memory. By default only compressed data counts toward a file's
-        // size,
-        // so long keys that compress well make that index a hundred times the size of the file.
-        text.setProperty("target_file_size_is_upper_bound", "true");
+        // size, so long keys that compress well make that index a hundred times the size of the file.
+        // An application that embeds a member may bring RocksDB 10.1, which rejects the option.
+        if (RocksDB.rocksdbVersion().getMajor() >= 11) {
+            text.setProperty("target_file_size_is_upper_bound", "true");
+        }
         return textOptions(text);
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.testing.MetaStoreTest;
 import io.metastore.server.MetaStoreServer;
@@ -17,6 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDB;
 
 @Timeout(120)
 class Protobuf3HostTest {
@@ -33,6 +35,23 @@ class Protobuf3HostTest {
                     .get();
         }
         assertEquals("protobuf 3", client.get("host").orElseThrow().value());
+    }
+
+    @Test
+    void memberOnRocksDb10RestartsAndIsRestored(@TempDir Path directory) throws Exception {
+        Path data = directory.resolve("data");
+        Path backup = directory.resolve("backup.db");
+        try (MetaStore store = MetaStore.onDisk(data).start()) {
+            store.client().put("host", "RocksDB 10");
+        }
+        try (MetaStore store = MetaStore.onDisk(data).start()) {
+            store.client().admin().snapshot(backup);
+        }
+        Path copy = directory.resolve("copy");
+        try (MetaStore store = MetaStore.onDisk(copy).restoreFrom(backup).start()) {
+            assertEquals("RocksDB 10", store.client().get("host").orElseThrow().value());
+        }
+        assertEquals("10.1.3", RocksDB.rocksdbVersion().toString());
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.metastore.embedded.testing.MetaStoreTest;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.spring.RemoteBuilderCustomizer;
 import java.net.URI;
+import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.util.StringUtils;
 
@@ -156,8 +158,11 @@ class SettingsServiceTest {
         return http("http://127.0.0.1:" + service.getEnvironment().getProperty("local.server.port"));
     }
 
+    /** Reactor's client would share its threads and connections with the services that these tests start and stop. */
     private static WebTestClient http(String url) {
-        return WebTestClient.bindToServer()
+        HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        return WebTestClient.bindToServer(new JdkClientHttpConnector(client))
                 .baseUrl(url)
                 .responseTimeout(TIMEOUT)
                 .codecs(codecs -> codecs.defaultCodecs().maxInMemorySize(-1))

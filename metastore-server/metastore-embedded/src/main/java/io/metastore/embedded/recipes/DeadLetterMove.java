@@ -10,6 +10,7 @@ import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Txn;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 
 /** Moves a job to the dead letters. One request writes the letter and its error and deletes the job, so no failure leaves a part. */
@@ -31,8 +32,13 @@ record DeadLetterMove(MetaStoreClient client, QueueKeys keys, Claim job, String 
             }
         }
         // The value leaves little room in a request, and only the server knows the limit.
-        String id = freeId(this::exists);
+        String freeId = freeId(this::exists);
         for (int errorChars = MAX_ERROR_CHARS; ; errorChars /= 4) {
+            // The last try has no room to check that its ID is still free, so it takes one that no other letter has.
+            String id = errorChars > 0
+                    ? freeId
+                    : job.id() + "-"
+                            + Long.toHexString(ThreadLocalRandom.current().nextLong());
             try {
                 // The response can be that of a second copy of the request.
                 return client.commit(smallMove(id, errorChars)).succeeded() || exists(dead.job(id));

@@ -187,16 +187,36 @@ class QueueAndCacheTest {
             await(() -> Stream.of("jobs/", "claims/", "state/")
                     .allMatch(part -> client.count(Query.prefix(prefix + part)) == 0));
 
-            long moved = client.get(prefix + "dead/jobs/" + id).orElseThrow().createRevision();
+            KeyValue stored =
+                    client.scan(prefix + "dead/jobs/" + id).stream().findFirst().orElseThrow();
+            long moved = stored.createRevision();
             assertThat(client.count(Query.key(largest.key()).atRevision(moved))).isZero();
             assertThat(client.scan(prefix + "errors/")).isEmpty();
             try (WorkQueue dead = queue.deadLetters();
                     Claim letter = dead.take()) {
                 assertThat(letter.valueBytes().length).isEqualTo(bytes - room);
                 assertThat(letter.error().orElse("")).startsWith(errorStart);
+                // Without an error, the move could not check that the job's own ID was free.
+                assertThat(letter.id().equals(id)).isEqualTo(letter.error().isPresent());
                 assertThat(dead.size()).isOne();
             }
         }
+    }
+
+    @Test
+    void jobWithoutRoomForItsMoveStaysWhole() throws Exception {
+        String key = "q/jobs/" + "k".repeat(200);
+        byte[] value = new byte[(3 << 19) - 400];
+        long written = client.put(key, value);
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
+            queue.consume(1, 1, job -> {
+                throw new IllegalStateException("expected by the test");
+            });
+            await(() -> client.scan("q/state/").stream()
+                    .anyMatch(state -> JobState.parse(state.value()).attempts() > 1));
+        }
+        assertThat(client.get(key).orElseThrow().modRevision()).isEqualTo(written);
+        assertThat(client.scan("q/dead/")).isEmpty();
     }
 
     private static ThrowingCallable addOf(WorkQueue queue, int bytes) {

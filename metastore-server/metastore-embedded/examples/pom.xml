@@ -14,6 +14,7 @@
     <module>leader-election</module>
     <module>growing-service</module>
     <module>jetcd-failover</module>
+    <module>grpc-client</module>
     <module>hosts/protobuf-3</module>
     <module>hosts/jraft</module>
     <module>hosts/module-path</module>

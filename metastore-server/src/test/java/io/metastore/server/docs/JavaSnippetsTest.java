@@ -67,6 +67,7 @@ class JavaSnippetsTest {
                                 "docs/embedded-cluster.md",
                                 "docs/transactions.md",
                                 "docs/client.md",
+                                "docs/grpc-client.md",
                                 "docs/test-clusters.md")
                         .flatMap(
                                 page -> Page.read(Repository.ROOT.resolve(page)).blocks("java"))

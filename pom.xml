@@ -29,8 +29,6 @@
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <!-- False builds benchmarks.jar. -->
-    <benchmarks.skip>true</benchmarks.skip>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bolt.version>1.6.12</bolt.version>
     <byte-buddy.version>1.18.18</byte-buddy.version>
@@ -103,7 +101,6 @@
     <test.itHeap>1g</test.itHeap>
     <!-- False adds the training run, which writes the distribution's start-up cache. -->
     <training.skip>true</training.skip>
-    <xchart.version>4.0.4</xchart.version>
   </properties>
 
   <dependencyManagement>
@@ -296,22 +293,10 @@
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
       </dependency>
-      <!-- The performance report as a page: markdown to HTML. -->
       <dependency>
         <groupId>org.commonmark</groupId>
         <artifactId>commonmark</artifactId>
         <version>${commonmark.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.commonmark</groupId>
-        <artifactId>commonmark-ext-gfm-tables</artifactId>
-        <version>${commonmark.version}</version>
-      </dependency>
-      <!-- Its charts. -->
-      <dependency>
-        <groupId>org.knowm.xchart</groupId>
-        <artifactId>xchart</artifactId>
-        <version>${xchart.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
@@ -608,7 +593,6 @@
         <module>metastore-server/metastore-integration</module>
       </modules>
       <properties>
-        <benchmarks.skip>false</benchmarks.skip>
         <training.skip>false</training.skip>
         <test.itIncludes>**/*IT.java</test.itIncludes>
         <test.quiet>false</test.quiet>
@@ -642,7 +626,6 @@
         <module>metastore-server/metastore-integration</module>
       </modules>
       <properties>
-        <benchmarks.skip>false</benchmarks.skip>
         <training.skip>false</training.skip>
         <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
         <seed>${maven.build.timestamp}</seed>
@@ -866,10 +849,9 @@
       </build>
     </profile>
     <profile>
-      <!-- For benchmarks: trains the start-up cache, and builds the JMH jar. -->
+      <!-- For benchmarks: trains the start-up cache. -->
       <id>bench</id>
       <properties>
-        <benchmarks.skip>false</benchmarks.skip>
         <training.skip>false</training.skip>
       </properties>
     </profile>

@@ -39,7 +39,24 @@ type capacity struct {
 	hash *clientv3.HashKVResponse
 }
 
+func declareCapacity(o options) {
+	o.declareNumber("megabytes", 200, 1, 1_000_000, "data, half of it history")
+	o.declareNumber("members", 3, 1, 9, "members; a single one reboots without load, and is not replaced")
+	o.declareNumber("nodes", 5_000, 1, 100_000, "each sends a heartbeat every 10 s, and a pod update and a read every 100 s")
+	o.declareNumber("seconds", 300, 1, 86_400, "duration of the steady step")
+	o.declareNumber("compaction-seconds", 60, 1, 86_400, "pause between compactions")
+	o.flags.Bool("no-backup", false, "omit the backup and restore, which need the data's size on disk")
+	o.flags.Bool("evict", false, "evict the members' files from the page cache five times a second")
+	o.flags.String("cgroup", "", "instead, run all members in this cgroup, whose memory limit includes their page cache")
+}
+
 func runCapacity(t *testbed, o options) (err error) {
+	if o.number("members") == 2 {
+		return errors.New("--members must not be 2, because one member alone has no quorum")
+	}
+	if o.text(etcdName) != "" {
+		return errors.New("capacity measures only MetaStore, so it takes no --etcd")
+	}
 	s := &capacity{
 		megabytes: o.number("megabytes"), size: o.number("members"), nodes: o.number("nodes"),
 		steady: o.seconds("seconds"), compaction: o.seconds("compaction-seconds"), backup: !o.isSet("no-backup"),
@@ -70,6 +87,9 @@ func runCapacity(t *testbed, o options) (err error) {
 		if err := s.restore(); err != nil {
 			return fmt.Errorf("restore: %w", err)
 		}
+	}
+	if s.failures > 0 {
+		return fmt.Errorf("%d requests failed", s.failures)
 	}
 	return nil
 }

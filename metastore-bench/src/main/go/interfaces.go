@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -38,9 +37,15 @@ var rowGroups = map[string]func(*target) ([]row, error){
 	"bulk":         (*target).bulkRows,
 }
 
+func declareInterfaces(o options) {
+	groups := []string{"gateway", "probes", "coordination", "large-values", "bulk"}
+	o.declareNames("groups", groups, groups, "groups of rows, each on a new member")
+	o.declareNumber("millis", 3000, 1, 60_000, "duration of each row's warm-up, and of its measurement")
+}
+
 // measureInterfaces runs each group on a new member.
 func measureInterfaces(t *testbed, o options) error {
-	groups, window := strings.Split(o.text("groups"), ","), time.Duration(o.number("millis"))*time.Millisecond
+	groups, window := o.names("groups"), time.Duration(o.number("millis"))*time.Millisecond
 	clientAddress, err := t.freeAddress()
 	if err != nil {
 		return err

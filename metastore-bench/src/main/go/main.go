@@ -1,89 +1,88 @@
-// Command production is the driver of metastore-bench's production, interfaces, capacity, cutover and standby commands.
-// It starts the servers, runs a scenario through etcd's Go client, and prints each figure as a line "name value".
-// It stops its servers and exits when standard input closes, so that none outlives the caller.
-//
-//	production COMMAND --option=value... -- SERVER [ARGUMENT...]
-//
-// The Java class of each command declares, documents and checks its options, and passes all of them.
+// Command metastore-bench runs the production, interfaces and capacity benchmarks through etcd's Go client.
+// metastore-bench/bin/metastore-bench builds and starts it, and README.md describes the benchmarks.
 package main
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
-	"slices"
-	"strconv"
-	"strings"
 	"syscall"
-	"time"
 )
 
-var scenarios = map[string]func(*testbed, options) error{
-	"production":     runRound,
-	"interfaces":     measureInterfaces,
-	"capacity":       runCapacity,
-	"cutover":        runCutover,
-	"standby":        measureLag,
-	"standby-impact": measureImpact,
+// scenario starts its servers on the testbed, measures once, and emits its figures.
+type scenario func(*testbed, options) error
+
+// command is a scenario with its own options.
+type command struct {
+	name, summary string
+	rounds        int // the default
+	declare       func(options)
+	run           scenario
 }
 
-// options is the command line. A missing option causes a panic, so a scenario reads all before it starts a server.
-type options struct{ flags, server []string }
-
-func (o options) text(name string) string {
-	for _, flag := range o.flags {
-		if value, found := strings.CutPrefix(flag, "--"+name+"="); found {
-			return value
-		}
-	}
-	panic("missing option --" + name)
+var commands = []command{
+	{"production", "Measures a cluster with mutual TLS.", 3, declareProduction, runRound},
+	{"interfaces", "Measures the JSON API, probes, leases, locks, large values and bulk calls.", 3, declareInterfaces, measureInterfaces},
+	{"capacity", "Takes a large Kubernetes store through reboot, replacement and restore.", 1, declareCapacity, runCapacity},
 }
-
-func (o options) number(name string) int {
-	value, err := strconv.Atoi(o.text(name))
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
-func (o options) seconds(name string) time.Duration {
-	return time.Duration(o.number(name)) * time.Second
-}
-
-func (o options) isSet(name string) bool { return o.text(name) == "true" }
 
 func main() {
-	end := slices.Index(os.Args, "--")
-	if end < 2 || end == len(os.Args)-1 || scenarios[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "run this program through metastore-bench")
-		os.Exit(2)
+	for _, c := range commands {
+		if len(os.Args) > 1 && os.Args[1] == c.name {
+			os.Exit(c.execute(os.Args[2:]))
+		}
 	}
-	if err := run(scenarios[os.Args[1]], options{os.Args[2:end], os.Args[end+1:]}); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
+	fmt.Fprintln(os.Stderr, "the first argument must be production, interfaces or capacity")
+	os.Exit(2)
 }
 
-func run(scenario func(*testbed, options) error, o options) error {
+// execute returns the exit code.
+func (c command) execute(arguments []string) int {
+	o := newOptions(c)
+	declareRounds(o, c.rounds)
+	if err := o.parse(arguments); errors.Is(err, flag.ErrHelp) {
+		return 0
+	} else if err != nil {
+		return 2
+	}
+	var err error
+	if name := o.text(roundOption); name == "" {
+		err = alternate(o)
+	} else {
+		o.server = o.command(name)
+		err = run(c.run, o, os.Stdin)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return 0
+}
+
+// run ends early at a signal or at the end of the lifeline, so that no server outlives the caller.
+func run(s scenario, o options, lifeline io.Reader) error {
 	interrupted := make(chan os.Signal, 1)
 	signal.Notify(interrupted, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	// Without a handler, printing to a caller that has exited would kill this process before it cleans up.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
+		_, _ = io.Copy(io.Discard, lifeline)
 		interrupted <- syscall.SIGHUP
 	}()
 
+	if err := os.MkdirAll(o.text("work-dir"), 0o755); err != nil {
+		return err
+	}
 	t, err := newTestbed(o.text("work-dir"), o.number("port"))
 	if err != nil {
 		return err
 	}
 	defer t.close()
 	finished := make(chan error, 1)
-	go func() { finished <- scenario(t, o) }()
+	go func() { finished <- s(t, o) }()
 	select {
 	case <-interrupted:
 		return errors.New("interrupted")
@@ -96,6 +95,7 @@ func run(scenario func(*testbed, options) error, o options) error {
 	return nil
 }
 
-func emit(name string, value float64) {
+// emit prints a figure as soon as it is known. Tests replace it.
+var emit = func(name string, value float64) {
 	fmt.Printf("%s %.3f\n", name, value)
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -13,14 +12,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// round runs phases on one cluster. metastore-bench/README.md describes them.
+// round runs phases on one cluster. README.md describes them.
 type round struct {
 	registry
 	cluster       *cluster
 	served        servedLoad
 	interval      time.Duration // between steady updates, and between steady reads
 	steadySeconds int
-	ageSeconds    int // of steady load before the warm phase, including the steady phase
 	divisor       int
 	size          int // of the cluster
 	changes       int // of the leader, in each phase that measures them
@@ -34,11 +32,14 @@ type servedLoad struct {
 
 func runRound(t *testbed, o options) error {
 	r := &round{
-		interval: time.Second / time.Duration(o.number("rate")), steadySeconds: o.number("seconds"), ageSeconds: o.number("age"),
-		divisor: o.number("divisor"), size: o.number("members"), changes: o.number("leader-changes"),
+		interval: time.Second / time.Duration(o.number("rate")), steadySeconds: o.number("seconds"), divisor: 1,
+		size: o.number("members"), changes: o.number("leader-changes"),
+	}
+	if o.isSet("short") {
+		r.divisor = 10
 	}
 	r.pods, r.podBytes = r.count(o.number("objects")), o.number("size")
-	command, names := o.server, strings.Split(o.text("phases"), ",")
+	command, names := o.server, selectPhases(o.names("phases"))
 	bytes := int64(o.number("objects")) * int64(r.podBytes)
 	if slices.Contains(names, "fill") {
 		command = withQuota(command, bytes)
@@ -71,11 +72,7 @@ func runRound(t *testbed, o options) error {
 		phases[change.name] = func() error { return r.repeatChange(change) }
 	}
 	for _, name := range names {
-		phase, found := phases[name]
-		if !found {
-			return fmt.Errorf("unknown phase %q", name)
-		}
-		if err := phase(); err != nil {
+		if err := phases[name](); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -139,7 +136,7 @@ func (r *round) load() error {
 func (r *round) steady() error { return r.serve("steady", "", r.steadySeconds) }
 
 // age continues the steady phase, and its figures include that phase. A JVM compiles its hot code meanwhile.
-func (r *round) age() error { return r.serve("age", "age-", r.ageSeconds-r.steadySeconds) }
+func (r *round) age() error { return r.serve("age", "age-", max(0, ageSeconds-r.steadySeconds)) }
 
 func (r *round) warm() error {
 	r.served = servedLoad{}
@@ -174,11 +171,14 @@ func (r *round) connect() error {
 }
 
 func (r *round) peak() error {
-	before, start := sampleThreads(r.cluster), time.Now()
+	threads, before := sampleThreads(r.cluster), sampleUsage(r.cluster)
 	rate, err := r.peakRate()
 	if err == nil {
+		after := sampleUsage(r.cluster)
+		updates := rate * after.at.Sub(before.at).Seconds()
 		emit("peak-updates-per-s", rate)
-		sampleThreads(r.cluster).emitBusiest(before, "peak", rate*time.Since(start).Seconds())
+		emit("peak-cpu-per-update-us", (after.cpuMillis-before.cpuMillis)*float64(r.size)*1000/updates)
+		sampleThreads(r.cluster).emitBusiest(threads, "peak", updates)
 	}
 	return err
 }

@@ -45,6 +45,10 @@ type process struct {
 }
 
 func newTestbed(parent string, firstPort int) (*testbed, error) {
+	parent, err := filepath.Abs(parent)
+	if err != nil {
+		return nil, err
+	}
 	dir, err := os.MkdirTemp(parent, "production-")
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-/** Requests, responses and the client interface, independent of how they are sent. */
+/** The calls of the workloads, through grpc-java's stubs and through jetcd. */
 @NullMarked
 package io.metastore.bench.client;
 

@@ -1,70 +1,42 @@
 package io.metastore.bench.jmh;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Channel;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutResponse;
-import java.util.SplittableRandom;
+import io.metastore.api.rpc.RangeResponse;
+import io.metastore.bench.client.Requests;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.infra.ThreadParams;
 
-/**
- * The per-thread client of a {@link Member}. JMH may create several instances for one thread, each with its own
- * counter.
- */
+/** One thread's blocking stubs. */
 @State(Scope.Thread)
 public class Client {
-    private Channel channel;
-    private KVGrpc.KVBlockingStub kv;
-    private LeaseGrpc.LeaseBlockingStub leases;
-    private MaintenanceGrpc.MaintenanceBlockingStub maintenance;
-    private SplittableRandom random;
-    private int thread;
+    KVGrpc.KVBlockingStub kv;
+    LeaseGrpc.LeaseBlockingStub leases;
+
+    private String ownPrefix;
     private long count;
 
     @Setup(Level.Trial)
-    public void connect(Member member, ThreadParams threads) {
-        thread = threads.getThreadIndex();
-        channel = member.channel(thread);
-        kv = KVGrpc.newBlockingStub(channel);
-        leases = LeaseGrpc.newBlockingStub(channel);
-        maintenance = MaintenanceGrpc.newBlockingStub(channel);
-        random = new SplittableRandom(thread);
-    }
-
-    Channel channel() {
-        return channel;
-    }
-
-    KVGrpc.KVBlockingStub kv() {
-        return kv;
-    }
-
-    LeaseGrpc.LeaseBlockingStub leases() {
-        return leases;
-    }
-
-    MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
-        return maintenance;
+    public void connect(Server server, ThreadParams threads) {
+        ownPrefix = "bench/thread-" + threads.getThreadIndex() + "/";
+        kv = KVGrpc.newBlockingStub(server.channel());
+        leases = LeaseGrpc.newBlockingStub(server.channel());
     }
 
     PutResponse put(ByteString key, ByteString value) {
         return kv.put(Requests.put(key, value));
     }
 
-    /** Performs a linearizable read. */
-    Object get(ByteString key) {
-        return kv.range(Requests.get(key));
-    }
-
-    Object delete(ByteString key) {
-        return kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());
+    /** Performs a linearizable read of a key that must exist. */
+    RangeResponse get(ByteString key) {
+        RangeResponse response = kv.range(Requests.get(key));
+        require(response.getKvsCount() == 1, "a get found no key");
+        return response;
     }
 
     /** Returns the next sequence number, starting at 0. */
@@ -72,17 +44,19 @@ public class Client {
         return count++;
     }
 
-    int random(int bound) {
-        return random.nextInt(bound);
+    ByteString newKey() {
+        return ownKey(next());
     }
 
-    /** Returns an unused key. Clients of the same thread must use different prefixes. */
-    ByteString newKey(String prefix) {
-        return ownKey(prefix, next());
+    /** Returns a key that no other thread uses. */
+    ByteString ownKey(long number) {
+        return Requests.key(ownPrefix, number);
     }
 
-    /** A key that no other thread uses. */
-    ByteString ownKey(String prefix, long number) {
-        return Requests.key(prefix + thread + "/", number);
+    /** A benchmark that has no effect would measure another operation. */
+    static void require(boolean condition, String failure) {
+        if (!condition) {
+            throw new IllegalStateException(failure);
+        }
     }
 }

@@ -1,131 +1,95 @@
 package io.metastore.bench.jmh;
 
-import static io.metastore.bench.jmh.Requests.KEYS;
-import static io.metastore.bench.jmh.Requests.VALUE;
-
-import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.bench.client.Requests;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Threads;
+import org.openjdk.jmh.infra.IterationParams;
 
-/** Benchmarks KV requests through gRPC and the Raft log, with one thread unless a method specifies more. */
+/** Benchmarks KV requests through gRPC and the Raft log. */
 public class KvBenchmark extends Measured {
-    private static final int RANGE_KEYS = 100;
-    private static final int MIXED_KEYS = 100;
     private static final int PARALLEL = 8;
-    private static final int HIGH = 32;
+    private static final int RANGE_KEYS = 100;
     private static final RangeRequest RANGE = Requests.directory("bench/range/", 0);
-    private static final RangeRequest TEN_MIXED = Requests.directory("bench/mixed/", 10);
 
-    /** Preloads the keys that the benchmarks read. */
+    /** The keys that the benchmarks read. */
     @State(Scope.Benchmark)
     public static class Filled {
         @Setup(Level.Trial)
-        public void fill(Member member) {
-            member.fill(KEYS, VALUE, "bench/get/", "bench/shared/");
-            member.fill(RANGE_KEYS, VALUE, "bench/range/");
-            member.fill(MIXED_KEYS, VALUE, "bench/mixed/");
+        public void fill(Server server) {
+            server.fill("bench/get/", 0, KEYS, VALUE);
+            server.fill("bench/range/", 0, RANGE_KEYS, VALUE);
         }
     }
 
-    /** Creates a key before each delete, outside the timed section. These puts still compete with other threads. */
-    @State(Scope.Thread)
-    public static class ExistingKey {
-        private ByteString key = ByteString.EMPTY;
+    /** Enough keys for the deletes of an iteration, which are created before it. */
+    @State(Scope.Benchmark)
+    public static class Deletable {
+        /** More than a connection can delete one by one, even without fsync. */
+        private static final int KEYS_PER_MILLISECOND = 50;
 
-        @Setup(Level.Invocation)
-        public void put(Client client) {
-            key = client.newKey("bench/delete/");
-            client.put(key, VALUE);
+        private final AtomicLong deleted = new AtomicLong();
+        private long created;
+
+        @Setup(Level.Iteration)
+        public void fill(Server server, IterationParams iteration) throws InterruptedException {
+            // JMH also calls the benchmark while its threads start and stop.
+            long millis = iteration.getTime().convertTo(TimeUnit.MILLISECONDS) + 100;
+            long end = Math.max(created, deleted.get() + KEYS_PER_MILLISECOND * millis);
+            server.fill("bench/delete/", created, end, VALUE);
+            created = end;
+            server.startCounting();
         }
     }
 
     /** Puts a new key. */
     @Benchmark
     public Object put(Client client) {
-        return client.put(client.newKey("bench/put/"), VALUE);
+        return client.put(client.newKey(), VALUE);
     }
 
-    /** All threads overwrite the same 1,000 keys. */
     @Benchmark
     @Threads(PARALLEL)
-    public Object putContended(Client client) {
-        return client.put(Requests.key("bench/contended/", client.next() % KEYS), VALUE);
+    public Object putParallel(Client client) {
+        return put(client);
     }
 
-    /** Each thread overwrites its own 1,000 keys. */
-    @Benchmark
-    @Threads(PARALLEL)
-    public Object putDisjoint(Client client) {
-        return client.put(client.ownKey("bench/disjoint/", client.next() % KEYS), VALUE);
-    }
-
-    /** Performs a linearizable read of one of 1,000 keys. */
+    /** Reads one of 1,000 keys. */
     @Benchmark
     public Object get(Client client, Filled filled) {
         return client.get(Requests.key("bench/get/", client.next() % KEYS));
     }
 
-    /** Runs {@link #get} on several threads. */
     @Benchmark
     @Threads(PARALLEL)
     public Object getParallel(Client client, Filled filled) {
-        return client.get(Requests.key("bench/get/", client.next() % KEYS));
+        return get(client, filled);
     }
 
     /** Deletes an existing key. */
     @Benchmark
-    public Object delete(Client client, ExistingKey existing) {
-        return client.delete(existing.key);
+    public void delete(Client client, Deletable keys) {
+        long deleted = client.kv
+                .deleteRange(Requests.delete(Requests.key("bench/delete/", keys.deleted.getAndIncrement())))
+                .getDeleted();
+        Client.require(deleted == 1, "the iteration has deleted all its keys");
     }
 
-    /** Performs a linearizable read of 100 keys with their values. */
+    /** Reads 100 keys with their values. */
     @Benchmark
-    public Object range(Client client, Filled filled) {
-        return client.kv().range(RANGE);
+    public void range(Client client, Filled filled) {
+        Client.require(client.kv.range(RANGE).getKvsCount() == RANGE_KEYS, "a range missed keys");
     }
 
-    /** Runs a create-if-absent transaction that always succeeds. */
+    /** Creates a key if it is absent. */
     @Benchmark
-    public Object txn(Client client) {
-        return client.kv().txn(Requests.create(client.newKey("bench/txn/"), VALUE));
-    }
-
-    /** All threads try to create the same keys in the same order. One creates each key, and the rest read it. */
-    @Benchmark
-    @Threads(PARALLEL)
-    public Object txnContended(Client client) {
-        return client.kv().txn(Requests.create(Requests.key("bench/txn-contended/", client.next()), VALUE));
-    }
-
-    /** Mixes 50 % gets, 30 % puts, 10 % deletes and 10 % ranges of ten keys, over 100 keys. */
-    @Benchmark
-    public Object mixed(Client client, Filled filled) {
-        ByteString key = Requests.key("bench/mixed/", client.random(MIXED_KEYS));
-        return switch ((int) (client.next() % 10)) {
-            case 0, 1, 2, 3, 4 -> client.get(key);
-            case 5, 6, 7 -> client.put(key, VALUE);
-            case 8 -> client.delete(key);
-            default -> client.kv().range(TEN_MIXED);
-        };
-    }
-
-    /** Mixes gets, puts and delete-then-put pairs equally, over 1,000 shared keys. A pair counts as one operation. */
-    @Benchmark
-    @Threads(HIGH)
-    public Object highConcurrency(Client client, Filled filled) {
-        ByteString key = Requests.key("bench/shared/", client.random(KEYS));
-        return switch ((int) (client.next() % 3)) {
-            case 0 -> client.get(key);
-            case 1 -> client.put(key, VALUE);
-            default -> {
-                client.delete(key);
-                yield client.put(key, VALUE);
-            }
-        };
+    public void txn(Client client) {
+        Client.require(client.kv.txn(Requests.create(client.newKey(), VALUE)).getSucceeded(), "the key existed");
     }
 }

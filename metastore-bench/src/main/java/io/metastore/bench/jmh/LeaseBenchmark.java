@@ -3,6 +3,7 @@ package io.metastore.bench.jmh;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.bench.client.Requests;
 import org.openjdk.jmh.annotations.Benchmark;
 
 /** Benchmarks the Lease service. */
@@ -13,10 +14,10 @@ public class LeaseBenchmark extends Measured {
     /** Three calls: a grant, a put under the lease, and its revocation. */
     @Benchmark
     public Object cycle(Client client) {
-        long id = client.leases().leaseGrant(GRANT).getID();
-        PutRequest put = Requests.put(client.newKey("bench/lease/"), Requests.VALUE);
-        client.kv().put(put.toBuilder().setLease(id).build());
-        return client.leases()
-                .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
+        long id = client.leases.leaseGrant(GRANT).getID();
+        PutRequest put = Requests.put(client.newKey(), VALUE);
+        client.kv.put(put.toBuilder().setLease(id).build());
+        return client.leases.leaseRevoke(
+                LeaseRevokeRequest.newBuilder().setID(id).build());
     }
 }

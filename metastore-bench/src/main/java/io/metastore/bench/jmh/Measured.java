@@ -1,5 +1,6 @@
 package io.metastore.bench.jmh;
 
+import com.google.protobuf.ByteString;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -8,10 +9,17 @@ import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** The default JMH settings, which every benchmark inherits. */
-@BenchmarkMode(Mode.SampleTime)
-@OutputTimeUnit(TimeUnit.MICROSECONDS)
-@Warmup(iterations = 3, time = 3)
-@Measurement(iterations = 5, time = 3)
-@Fork(1)
-abstract class Measured {}
+/** The settings that every benchmark inherits. The young generation holds the garbage of an iteration, for {@link Cost}. */
+@BenchmarkMode(Mode.Throughput)
+@OutputTimeUnit(TimeUnit.SECONDS)
+@Warmup(iterations = 22, time = 1)
+@Measurement(iterations = 5, time = 1)
+@Fork(
+        value = 1,
+        jvmArgsPrepend = {"-XX:+UseSerialGC", "-Xmn1g", "-Xms1500m", "-XX:MetaspaceSize=256m"})
+abstract class Measured {
+    /** The number of keys that are read. */
+    static final int KEYS = 1_000;
+
+    static final ByteString VALUE = ByteString.copyFromUtf8("benchmark-value");
+}

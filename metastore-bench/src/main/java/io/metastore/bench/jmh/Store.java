@@ -1,6 +1,7 @@
 package io.metastore.bench.jmh;
 
-import io.metastore.server.internal.base.files.FileTrees;
+import io.metastore.bench.client.Requests;
+import io.metastore.bench.server.Scratch;
 import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
@@ -11,7 +12,6 @@ import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
-import java.nio.file.Path;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
@@ -27,15 +27,15 @@ import org.openjdk.jmh.annotations.TearDown;
 public class Store {
     private static final long TERM = 1;
 
-    /** The storage engine. Neither fsyncs, because durability comes from the Raft log, which is not involved here. */
-    @Param({"rocksdb", "memory"})
+    /** {@code rocksdb} or {@code memory}. Neither fsyncs, because durability comes from the Raft log, which is not involved here. */
+    @Param("rocksdb")
     public String engine = "rocksdb";
 
     /** The store of a group of threads, one of which writes. */
     @State(Scope.Group)
     public static class Shared extends Store {}
 
-    private Path directory;
+    private Scratch directory;
     private KvEngine bytes;
     private StateMachine state;
 
@@ -45,17 +45,17 @@ public class Store {
 
     @Setup(Level.Iteration)
     public void open() throws IOException {
-        directory = Scratch.newDirectory();
+        directory = Scratch.in(Server.workDir());
         bytes = switch (engine) {
             case "memory" -> new MemoryEngine();
-            case "rocksdb" -> RocksEngine.open(directory.resolve("state"), EngineConfig.DEFAULT);
+            case "rocksdb" -> RocksEngine.open(directory.path().resolve("state"), EngineConfig.DEFAULT);
             default -> throw new IllegalArgumentException("engine " + engine + ": rocksdb or memory");
         };
         state = StateMachine.open(bytes, MvccConfig.DEFAULT);
         index = 0;
         count = 0;
-        for (int i = 0; i < Requests.KEYS; i++) {
-            apply(new Command.Put(Requests.put(Requests.key("bench/store/", i), Requests.VALUE)));
+        for (int i = 0; i < Measured.KEYS; i++) {
+            apply(new Command.Put(Requests.put(Requests.key("bench/store/", i), Measured.VALUE)));
         }
         commit();
     }
@@ -83,6 +83,6 @@ public class Store {
     public void close() throws IOException {
         state.close();
         bytes.close();
-        FileTrees.delete(directory);
+        directory.close();
     }
 }

@@ -1,23 +1,19 @@
 package io.metastore.bench.jmh;
 
-import static io.metastore.bench.jmh.Requests.KEYS;
-import static io.metastore.bench.jmh.Requests.VALUE;
-
+import io.metastore.bench.client.Requests;
 import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.state.Command;
 import java.util.concurrent.ThreadLocalRandom;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Group;
 import org.openjdk.jmh.annotations.GroupThreads;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
+import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Benchmarks the state machine without gRPC, Raft or fsync. Each writer thread has its own store. Results are means,
- * because some operations are too short to time individually.
+ * Benchmarks the state machine without gRPC, Raft or fsync. Each writer thread has its own store.
  */
-@BenchmarkMode(Mode.AverageTime)
+@Warmup(iterations = 5, time = 1)
 public class StoreBenchmark extends Measured {
     private static final int BATCH = 1_000;
     private static final int RANGE_KEYS = 100;

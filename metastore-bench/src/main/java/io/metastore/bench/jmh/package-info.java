@@ -1,4 +1,4 @@
-/** JMH microbenchmarks of single operations, on an embedded member and on the store alone. */
+/** JMH micro-benchmarks of single operations. {@code Tables} lists those of the performance report. */
 @NullMarked
 package io.metastore.bench.jmh;
 

@@ -1,102 +1,78 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.cluster.Environment;
-import io.metastore.bench.cluster.ServerLauncher;
-import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.runner.BenchCommand;
-import io.metastore.bench.scenario.Profile;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import freemarker.template.TemplateException;
+import io.metastore.bench.figures.Figures;
+import io.metastore.bench.server.Program;
+import io.metastore.bench.server.Scratch;
+import io.metastore.bench.server.ServerOptions;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.PrintWriter;
-import java.util.ArrayList;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import org.openjdk.jmh.runner.RunnerException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
-/** {@code report}: writes the performance report from new measurements or from a recording. */
+/** {@code report}: measures new servers and writes the performance report. */
 @Command(
         name = "report",
-        description = "Measures MetaStore, alternating with etcd if available, and writes the performance"
-                + " report as Markdown, HTML, charts and JSON.",
-        mixinStandardHelpOptions = true)
-public final class ReportCommand extends BenchCommand {
-    private static final long QUOTA_BYTES = 16L << 30;
+        sortOptions = false,
+        description = "Runs the load tests and JMH on new servers, and writes the performance report.")
+public final class ReportCommand implements Callable<Integer> {
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Option(names = "--quick", description = "one short round instead of three full ones")
+    private boolean quick;
+
+    @Option(names = "--out", paramLabel = "FILE.md", description = "the page (${DEFAULT-VALUE})")
+    private Path page = Path.of("target", "performance-report.md");
 
     @Mixin
-    private final ReportOptions options = new ReportOptions();
+    private final ServerOptions servers = new ServerOptions();
+
+    @Option(
+            names = "--from",
+            paramLabel = "FILE",
+            description = "write the page from a figures.json, without measuring")
+    private @Nullable Path from;
 
     @Override
-    protected int run(PrintWriter out) throws IOException {
-        Checkpoint checkpoint = new Checkpoint(options.servers.workDir);
-        options.check();
-        // Reads the earlier figures first, because this run may overwrite their file.
-        Recording earlier = options.against == null ? null : ReportFiles.read(options.against);
-        // New figures are rounded through JSON, so that --from reproduces the report exactly.
-        Recording recording = options.from != null
-                ? ReportFiles.read(options.from)
-                : Recording.read(measure(checkpoint).toJson());
-        ReportFiles files = new ReportFiles(options.out);
-        files.write(recording, options.from == null);
-        if (options.from == null) {
-            List<String> missing = missing(recording);
-            if (!missing.isEmpty()) {
-                out.println("Incomplete: " + String.join(", ", missing) + ". Run again with --resume to retry.");
-            } else if (options.only.isEmpty()) {
-                checkpoint.delete();
-            }
-        }
-        out.println(files.markdown());
-        out.println(files.html());
-        if (earlier != null) {
-            out.print(Agreement.of(earlier, recording));
-        }
-        return 0;
+    public Integer call() throws IOException, InterruptedException, RunnerException, TemplateException {
+        return write(quick ? Profile.QUICK : Profile.FULL);
     }
 
-    private Recording measure(Checkpoint checkpoint) throws IOException {
-        List<ServerProgram> programs = new ArrayList<>();
-        if (options.endpoint == null) {
-            options.etcd()
-                    .ifPresent(etcd -> programs.add(
-                            new ServerProgram(Recording.ETCD, etcd, options.etcdArguments).withGcLogging()));
-            programs.add(options.servers.metastore().withGcLogging());
+    int write(Profile profile) throws IOException, InterruptedException, RunnerException, TemplateException {
+        if (!page.toString().endsWith(".md") || Files.isDirectory(page)) {
+            throw new IllegalArgumentException("--out must name a file that ends in .md, not " + page);
         }
-        Profile profile = options.profile();
-        try (ServerLauncher launcher = new ServerLauncher(options.servers.workDir, QUOTA_BYTES, 4, programs)) {
-            Map<String, Object> environment = Environment.describe(launcher);
-            for (ServerProgram program : programs) {
-                if (program.name().equals(Recording.OURS)) {
-                    environment.put("release", program.release().orElse("unknown release"));
-                }
-            }
-            Recording fresh = Recording.begin(profile, names(programs), environment);
-            Recording recording = options.resume ? checkpoint.resume(fresh) : fresh;
-            recording.put(
-                    Recording.REPEAT_SECONDS,
-                    Math.max(
-                            recording.number(Recording.REPEAT_SECONDS),
-                            options.repeatTime().toSeconds()));
-            new ReportRun(options, launcher, recording, checkpoint).measure();
-            return recording;
-        }
+        // An unwritable place must fail the command before it measures.
+        Files.createDirectories(Report.folder(page));
+        PrintWriter progress = Objects.requireNonNull(spec).commandLine().getErr();
+        Figures figures = from == null ? measure(profile, progress) : Figures.read(from);
+        new Report(figures, page).write();
+        figures.failures().forEach(failure -> progress.println("FAILED: " + failure));
+        progress.println("wrote " + page);
+        return figures.failures().isEmpty() ? 0 : 1;
     }
 
-    /** Returns the rows that failed, and JMH if it should have run but has no results. */
-    private List<String> missing(Recording recording) {
-        List<String> missing = new ArrayList<>(recording.rows());
-        missing.removeIf(row -> !recording.hasFailed(row));
-        String jmh = MicroBenchmarks.KEY;
-        if (options.chosen(jmh, jmh)
-                && options.profile().forks() > 0
-                && recording.object(jmh).isEmpty()) {
-            missing.add(jmh + " (" + MicroBenchmarks.missingReason(recording) + ")");
+    private Figures measure(Profile profile, PrintWriter progress)
+            throws IOException, InterruptedException, RunnerException {
+        List<Program> programs = servers.programs();
+        try (Scratch scratch = Scratch.in(servers.workDir);
+                PrintStream jmhLog =
+                        new PrintStream(servers.workDir.resolve("jmh.log").toFile(), UTF_8)) {
+            return new Measurement(profile, programs, scratch.path(), progress::println).run(jmhLog);
         }
-        return missing;
-    }
-
-    private static List<String> names(List<ServerProgram> programs) {
-        return programs.isEmpty()
-                ? List.of(Recording.OURS)
-                : programs.stream().map(ServerProgram::name).toList();
     }
 }

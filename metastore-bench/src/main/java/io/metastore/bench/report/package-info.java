@@ -1,4 +1,4 @@
-/** The {@code report} command: records results and renders them as Markdown, HTML and charts. */
+/** The {@code report} command, which runs the workloads and JMH, and fills a template. */
 @NullMarked
 package io.metastore.bench.report;
 

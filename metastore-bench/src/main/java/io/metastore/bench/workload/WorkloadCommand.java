@@ -1,153 +1,159 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.driver.ClientKind;
-import io.metastore.bench.driver.LoadTarget;
-import io.metastore.bench.driver.Plan;
-import io.metastore.bench.driver.Progress;
-import io.metastore.bench.measure.Json;
+import io.metastore.bench.client.Client;
+import io.metastore.bench.client.Connection;
+import io.metastore.bench.figures.Figures;
+import io.metastore.bench.server.Cluster;
+import io.metastore.bench.server.Clusters;
+import io.metastore.bench.server.ServerOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.util.Map;
-import java.util.function.Function;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code workload W1} to {@code W6}: fails on too many errors, on lost events and on a timeout. */
+/** {@code workload}: the load test, for users and for CI. */
 @Command(
         name = "workload",
-        description = "Runs a workload against an etcd v3 endpoint and prints the figures that axfor/MetaStore"
-                + " published for it.",
-        mixinStandardHelpOptions = true)
-public final class WorkloadCommand {
+        sortOptions = false,
+        description = "Loads a running etcd or MetaStore, or new servers in turn. Writes only below a new prefix, and"
+                + " deletes it afterwards. Fails on any failed call, wrong response or lost event.")
+public final class WorkloadCommand implements Callable<Integer> {
     @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
+    private @Nullable CommandSpec spec;
 
-    private @Nullable WorkloadResult lastResult;
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "WORKLOAD",
+            description = "W1: put and get; W2: puts; W3: mixed; W4: watches; W5: transactions; W6: compaction")
+    private List<Workload> workloads = List.of();
 
-    @Nullable
-    WorkloadResult lastResult() {
-        return lastResult;
-    }
+    @Mixin
+    private final ConnectionOptions endpoints = new ConnectionOptions();
 
-    @Command(name = "W1", description = "large scale: 50 workers each put and get 1000 keys")
-    int largeScale(@Mixin WorkloadOptions options) {
-        return run(options, session -> NewKeys.largeScale(session, options.counted(50, 1_000)));
-    }
+    @Mixin
+    private final ServerOptions servers = new ServerOptions();
 
-    @Command(name = "W2", description = "sustained: 20 workers put new keys for 30 s")
-    int sustained(@Mixin WorkloadOptions options) {
-        return run(options, session -> NewKeys.sustained(session, options.timed(20, 30)));
-    }
+    @Option(names = "--client", description = "grpc or jetcd (${DEFAULT-VALUE})")
+    private Client.Kind client = Client.Kind.GRPC;
 
-    @Command(name = "W3", description = "mixed: 12 workers put, 12 get, 3 range and 3 delete, for 20 s")
-    int mixed(
-            @Mixin WorkloadOptions options,
-            @Option(
-                            names = "--mode",
-                            defaultValue = "CAPPED",
-                            description =
-                                    "${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}). Exact: ranges read every key ever put."
-                                            + " Capped: keys are reused and a range reads 1000. Ratio: each worker picks at random,"
-                                            + " 40/40/10/10.")
-                    Mixed.Mode mode) {
-        return run(options, session -> Mixed.run(session, options.timed(30, 20), mode));
-    }
+    @Option(names = "--workers", description = "operations in flight (default: the workload's)")
+    private @Nullable Integer workers;
 
-    @Command(name = "W4", description = "watch scalability: 100 watchers, 1000 puts one after another")
-    int watchScale(
-            @Mixin WorkloadOptions options,
-            @Option(names = "--watchers", defaultValue = "100", description = "number of watchers (${DEFAULT-VALUE})")
-                    int watchers,
-            @Option(
-                            names = "--streams",
-                            defaultValue = "1",
-                            description = "watch streams (${DEFAULT-VALUE}); jetcd opens one per watcher")
-                    int streams,
-            @Option(names = "--shared-prefix", description = "all watch one prefix, instead of a key each")
-                    boolean sharedPrefix) {
-        // With one key per watcher, there must be enough puts to reach every watcher.
-        long defaultPuts = sharedPrefix ? 1_000 : Math.max(1_000, watchers);
-        return run(options, session -> {
-            Plan plan = options.counted(1, defaultPuts);
-            int streamCount = options.client == ClientKind.JETCD ? watchers : streams;
-            return new WatchScale(session, plan, new WatchScale.Layout(watchers, streamCount, sharedPrefix)).run();
-        });
-    }
+    @Option(names = "--ops", description = "operations per worker (default: the workload's)")
+    private @Nullable Long operations;
 
-    @Command(name = "W5", description = "transactions: 10 workers each create 1000 keys if absent")
-    int transactions(@Mixin WorkloadOptions options) {
-        return run(options, session -> NewKeys.transactions(session, options.counted(10, 1_000)));
-    }
+    @Option(names = "--seconds", description = "duration of a round, instead")
+    private @Nullable Double seconds;
 
-    @Command(name = "W6", description = "compaction: 2000 puts, 2000 overwrites, compact, 500 gets, by one worker")
-    int compaction(
-            @Mixin WorkloadOptions options,
-            @Option(names = "--physical", description = "wait until the old revisions are erased") boolean physical) {
-        return run(options, session -> {
-            if (options.rate != 0 || options.workers > 1 || options.connections != 1) {
-                throw new IllegalArgumentException("W6 supports only one worker in a closed loop");
+    @Option(names = "--rate", description = "operations per second of all workers (default: no limit)")
+    private double rate;
+
+    @Option(names = "--value-bytes", description = "pad the values to this size")
+    private int valueBytes = Plan.Data.DEFAULT.valueBytes();
+
+    @Option(names = "--watchers", description = "watchers of W4 (${DEFAULT-VALUE})")
+    private int watchers = Plan.Data.DEFAULT.watchers();
+
+    @Option(names = "--shared-prefix", description = "each watcher of W4 receives every event")
+    private boolean sharedPrefix;
+
+    @Option(names = "--key-prefix", description = "the parent of each run's new prefix (${DEFAULT-VALUE})")
+    private String parent = Plan.Data.DEFAULT.parent();
+
+    @Option(names = "--compact", description = "discard the whole history of --endpoint after each run; W6 needs it")
+    private boolean compacts;
+
+    @Option(names = "--warmup-seconds", description = "unmeasured load of each workload (${DEFAULT-VALUE})")
+    private double warmUpSeconds = 4;
+
+    @Option(names = "--rounds", description = "measured runs of each workload and server (${DEFAULT-VALUE})")
+    private int rounds = 1;
+
+    @Option(names = "--json", paramLabel = "FILE", description = "also write the figures of every round")
+    private @Nullable Path json;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        checkOptions();
+        Figures figures = new Figures();
+        // An unwritable file must fail the command before it measures.
+        save(figures);
+        Connection connection = endpoints.connection();
+        if (connection == null) {
+            try (Clusters clusters = Clusters.start(servers.programs(), 1, servers.workDir)) {
+                measure(clusters.all(), figures);
             }
-            Plan plan = options.counted(1, 2_000);
-            if (plan.endsByTime() || plan.operations() > 10_000_000) {
-                throw new IllegalArgumentException("W6 needs a fixed number of keys, at most 10000000: use --ops");
+        } else {
+            if (servers.namesAServer()) {
+                throw new IllegalArgumentException("--endpoint excludes --metastore, --metastore-arg and --etcd");
             }
-            return new Compaction(session, (int) plan.operations(), plan.time()).run(physical);
-        });
+            if (workloads.contains(Workload.W6) && !compacts) {
+                throw new IllegalArgumentException("W6 discards the history of all keys, so it needs --compact");
+            }
+            try (Cluster cluster = Cluster.running(connection)) {
+                measure(List.of(cluster), figures);
+            }
+        }
+        PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
+        workloads.stream().distinct().forEach(workload -> out.println(figures.table(workload.name())));
+        figures.failures().forEach(failure -> out.println("FAILED: " + failure));
+        out.flush();
+        save(figures);
+        return figures.failures().isEmpty() ? 0 : 1;
     }
 
-    @Command(name = "single", description = "repeats one kind of operation: 1 worker, for 5 s")
-    int single(
-            @Mixin WorkloadOptions options,
-            @Option(names = "--operation", required = true, description = "${COMPLETION-CANDIDATES}")
-                    SingleOperation.Operation operation,
-            @Option(names = "--value-bytes", defaultValue = "15", description = "value size (${DEFAULT-VALUE})")
-                    int valueBytes,
-            @Option(
-                            names = "--keys",
-                            defaultValue = "0",
-                            description = "number of keys to reuse; 0 writes new keys and reads 1000")
-                    int keys,
-            @Option(names = "--shared-keys", description = "all workers put the same keys, instead of their own")
-                    boolean sharedKeys) {
-        return run(options, session -> {
-            if (operation == SingleOperation.Operation.LEASE && options.client == ClientKind.JETCD) {
-                throw new IllegalArgumentException("jetcd does not let its caller choose a lease's id");
-            }
-            Plan plan = options.timed(1, 5);
-            return new SingleOperation(session, operation, new SingleOperation.Keys(keys, sharedKeys, valueBytes))
-                    .run(plan);
-        });
+    private void measure(List<Cluster> clusters, Figures figures) throws InterruptedException {
+        PrintWriter progress = Objects.requireNonNull(spec).commandLine().getErr();
+        Comparison comparison = new Comparison(clusters, compacts, figures, progress::println);
+        List<Plan> plans = workloads.stream().map(this::plan).toList();
+        comparison.warmUp(plans, warmUpSeconds);
+        comparison.measure(plans, rounds);
     }
 
-    private int run(WorkloadOptions options, Function<Session, WorkloadResult> workload) {
-        PrintWriter out = spec.commandLine().getOut();
-        PrintWriter err = spec.commandLine().getErr();
-        try (LoadTarget target = options.target()) {
-            Progress progress = new Progress(err, Progress.onTerminal(), System::nanoTime);
-            Session session = new Session(target, options.client, options.keyPrefix, progress, options.strict);
-            WarmUp.once(session, options.warmUp());
-            Disk disk = options.disk == null ? null : Disk.before(options.disk, options.diskFlushes);
-            WorkloadResult result = workload.apply(session).with(disk == null ? Map.of() : disk.after());
-            out.print(result.toText());
-            out.flush();
-            lastResult = result;
-            if (options.json != null) {
-                Files.writeString(options.json, Json.write(result.toMap()));
-            }
-            return result.failureReasons().isEmpty() ? 0 : 1;
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
-        } catch (IllegalStateException | IOException e) {
-            err.println(e.getMessage());
-            err.flush();
-            return 1;
+    private Plan plan(Workload workload) {
+        Plan.Pace usual = workload.plan().pace();
+        boolean hasLimit = operations != null || seconds != null;
+        Plan.Pace pace = new Plan.Pace(
+                Objects.requireNonNullElse(workers, usual.workers()),
+                Objects.requireNonNullElse(operations, hasLimit ? 0 : usual.operations()),
+                Objects.requireNonNullElse(seconds, hasLimit ? 0 : usual.seconds()),
+                rate);
+        return new Plan(
+                workload.name(), workload, client, pace, new Plan.Data(parent, valueBytes, watchers, sharedPrefix));
+    }
+
+    private void save(Figures figures) throws IOException {
+        if (json != null) {
+            figures.write(json);
+        }
+    }
+
+    private void checkOptions() {
+        requireRange("--workers", workers, 1, 100_000);
+        requireRange("--ops", operations, 1, Integer.MAX_VALUE);
+        requireRange("--seconds", seconds, 0.001, 86_400);
+        requireRange("--rate", rate, 0, 10_000_000);
+        requireRange("--value-bytes", valueBytes, 0, 10 << 20);
+        requireRange("--watchers", watchers, 1, 100_000);
+        requireRange("--warmup-seconds", warmUpSeconds, 0, 86_400);
+        requireRange("--rounds", rounds, 1, 1_000);
+        if (workloads.contains(Workload.W6) && workers != null && workers > 1) {
+            throw new IllegalArgumentException("W6 takes one worker, because concurrent compactions fail each other");
+        }
+    }
+
+    private static void requireRange(String option, @Nullable Number value, Number min, Number max) {
+        if (value != null && !(value.doubleValue() >= min.doubleValue() && value.doubleValue() <= max.doubleValue())) {
+            throw new IllegalArgumentException(option + " must be " + min + " to " + max + ", not " + value);
         }
     }
 }

@@ -1,4 +1,4 @@
-/** Scripts for the workloads W1 to W6 of the Go project axfor/MetaStore, and the {@code workload} command. */
+/** The {@code workload} command. Start with {@code Workload}, then {@code Run} and {@code Comparison}. */
 @NullMarked
 package io.metastore.bench.workload;
 

@@ -7,84 +7,64 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the packaged jar in a JMH fork, to check its service files, native libraries and log configuration. */
-@Timeout(value = 90, unit = TimeUnit.SECONDS)
+/** Runs the packaged jar as its users do. {@code ReportIT} runs every benchmark of the tables. */
+@Timeout(180)
 class BenchmarksJarIT {
-    private static final int TIMEOUT_SECONDS = 60;
-
     @TempDir
     Path directory;
 
     @Test
-    void listsBenchmarks() throws Exception {
-        assertThat(jar("-l").lines())
-                .contains("io.metastore.bench.jmh.KvBenchmark.put", "io.metastore.bench.jmh.StoreBenchmark.mixed");
+    void forkMeasuresThroughputAndCostWithoutWarnings() throws Exception {
+        String output = jar("KvBenchmark.(put|delete)$ -wi 3 -w 300ms -r 300ms -prof " + Cost.class.getName());
+
+        assertThat(output).doesNotContain("WARNING", " DEBUG ", " INFO ").contains("ops/s");
+        assertThat(score(output, "put:" + Cost.BYTES) / score(output, "put:" + Cost.OBJECTS))
+                .as("mean object size")
+                .isBetween(16.0, 1024.0);
+        assertThat(score(output, "delete:" + Cost.BYTES))
+                .as("a delete's cost excludes the put of its key")
+                .isLessThan(1.5 * score(output, "put:" + Cost.BYTES));
     }
 
     @Test
-    void measuresAPutOverLoopbackWithItsAllocation() throws Exception {
-        String output = jar(
-                "KvBenchmark.put$",
-                "-p",
-                "engine=rocksdb",
-                "-p",
-                "transport=loopback",
-                "-jvmArgsAppend",
-                "-XX:+UseSerialGC -Xms1g -Xmn800m -XX:MetaspaceSize=256m",
-                "-prof",
-                AllocatedObjects.class.getName(),
-                "-prof",
-                "gc",
-                "-f",
-                "1",
-                "-wi",
-                "0",
-                "-i",
-                "1",
-                "-r",
-                "100ms",
-                "-foe",
-                "true");
-
-        assertThat(score(output, "gc.alloc.rate.norm") / score(output, "objects"))
-                .as("mean object size")
-                .isBetween(16.0, 1024.0);
-        assertThat(output).as("logging would distort the measurement").doesNotContain(" DEBUG ", " INFO ");
+    void otherEnginesAndTransportsAreParameters() throws Exception {
+        assertThat(jar("KvBenchmark.txn StoreBenchmark -f 0 -wi 0 -r 20ms -p engine=memory -p transport=inprocess"))
+                .containsPattern("KvBenchmark.txn +memory +embedded +inprocess +thrpt")
+                .containsPattern("StoreBenchmark.mixed +memory ");
+        assertThat(jar("StoreBenchmark -f 0 -wi 0 -r 20ms")).containsPattern("StoreBenchmark.mixed +rocksdb ");
     }
 
     private static double score(String output, String metric) {
-        Matcher row = Pattern.compile("KvBenchmark.put:" + metric + " .* sample +([0-9]+)")
-                .matcher(output);
+        Matcher row =
+                Pattern.compile("KvBenchmark." + metric + " .* thrpt +([0-9]+)").matcher(output);
         assertThat(row.find()).as(output).isTrue();
         return Double.parseDouble(row.group(1));
     }
 
-    private String jar(String... arguments) throws IOException, InterruptedException {
+    private String jar(String arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
                 "-Djmh.ignoreLock=true",
                 "-Dmetastore.bench.dir=" + directory,
                 "-jar",
                 "target/benchmarks.jar"));
-        command.addAll(List.of(arguments));
+        command.addAll(List.of((arguments + " -i 1 -foe true").split(" ")));
         Path output = directory.resolve("output");
         Process jmh = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            boolean exited = jmh.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            String jmhOutput = Files.readString(output);
-            assertThat(exited).as(jmhOutput).isTrue();
-            assertThat(jmh.exitValue()).as(jmhOutput).isZero();
-            return jmhOutput;
+            int exitCode = jmh.waitFor();
+            assertThat(exitCode).as(Files.readString(output)).isZero();
+            return Files.readString(output);
         } finally {
             jmh.descendants().forEach(ProcessHandle::destroyForcibly);
             jmh.destroyForcibly();

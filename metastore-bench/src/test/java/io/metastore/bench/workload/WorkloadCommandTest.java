@@ -1,194 +1,152 @@
 package io.metastore.bench.workload;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeResponse;
 import io.metastore.bench.CommandRun;
-import io.metastore.bench.FakeEtcd;
-import java.nio.file.Files;
+import io.metastore.bench.client.Requests;
+import io.metastore.bench.figures.Figures;
+import io.metastore.server.MetaStoreServer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import picocli.CommandLine;
 
-/** Runs every workload briefly against a fake server, and checks that injected faults are reported. */
-@Timeout(60)
-@Tag("long")
+@Timeout(90)
 class WorkloadCommandTest {
-    @TempDir
-    private Path dir;
+    private static MetaStoreServer member;
+    private static KVGrpc.KVBlockingStub kv;
 
-    private static CommandRun workload(FakeEtcd etcd, String command) {
-        return workload(etcd.endpoint(), command);
+    @BeforeAll
+    static void start(@TempDir Path directory) throws Exception {
+        member = MetaStoreServer.builder().dataDir(directory).build().start();
+        kv = KVGrpc.newBlockingStub(member.channel());
     }
 
-    private static CommandRun workload(String endpoint, String command) {
-        List<String> arguments = new ArrayList<>(List.of("workload"));
-        arguments.addAll(List.of(command.split(" ")));
-        arguments.addAll(List.of("--endpoint", endpoint));
-        return CommandRun.of(arguments);
+    @AfterAll
+    static void stop() {
+        member.close();
+    }
+
+    private static CommandRun workload(String arguments) {
+        String endpoint = " --endpoint=" + member.clientEndpoints().getFirst();
+        return CommandRun.of(List.of(("workload --warmup-seconds=0 " + arguments + endpoint).split(" ")));
+    }
+
+    private static RangeResponse benchKeys() {
+        return kv.range(Requests.directory("/metastore-bench/", 1));
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "W1 --workers=5 --ops=20",
-                "w1 --workers=5 --seconds=0.2 --conns=2",
-                "W1 --workers=5 --ops=20 --rate=1000",
-                "W2 --workers=4 --seconds=0.2",
-                "W2 --workers=4 --ops=10",
-                "W2 --workers=4 --duration=0.2 --rate=200",
-                "W3 --workers=10 --seconds=0.2",
-                "W3 --workers=10 --seconds=0.2 --mode=exact",
-                "W3 --workers=7 --seconds=0.2 --mode=ratio",
-                "W3 --workers=10 --ops=20 --mode=ratio --rate=1000",
-                "W4 --watchers=10 --ops=100",
-                "W4 --watchers=10 --streams=3 --ops=20 --shared-prefix",
-                "W4 --watchers=2 --ops=50 --workers=2 --rate=1000 --conns=2",
-                "W5 --workers=3 --ops=20",
-                "W6 --ops=30",
-                "W6 --ops=30 --physical",
-            })
-    void worksAgainstGrpcJava(String command) throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd()) {
-            CommandRun run = workload(etcd, command + " --strict");
+    @CsvSource({
+        "W1 --workers=3 --ops=10, | operations | 30 |",
+        "W2 --workers=2 --rate=100 --seconds=0.2 --value-bytes=3000, | failures | 0 |",
+        "W3 --workers=2 --ops=20, | range-operations | 4 |",
+        "W4 --watchers=5 --ops=20, | events | 20 |",
+        "W4 --watchers=5 --workers=3 --ops=10 --shared-prefix, | events | 150 |",
+        "W5 --workers=3 --ops=10, | operations | 30 |",
+        "W6 --ops=500 --compact, | compact-operations | 1 |"
+    })
+    void workloadRunsThroughBothClientsAndLeavesNoKeys(String arguments, String row) {
+        for (String client : List.of("grpc", "jetcd")) {
+            CommandRun run = workload(arguments + " --client=" + client);
 
-            assertThat(run.out())
-                    .contains("errors: 0 {}")
-                    .contains("published by MetaStore in Go")
-                    .doesNotContain("FAILED");
-            assertThat(run.err()).contains(" operations in ");
+            assertThat(run.out()).as(run.err()).contains(row, "| log-fsyncs-per-op |");
             assertThat(run.exitCode()).isZero();
+            assertThat(benchKeys().getCount()).isZero();
         }
     }
 
     @Test
-    void largeScaleCountsPairs() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd()) {
-            CommandRun run = workload(etcd, "W1 --workers=2 --ops=3 --key-prefix=/again");
+    void everyRoundCommitsTheSameWrites(@TempDir Path directory) throws Exception {
+        long before = benchKeys().getHeader().getRevision();
+        Path json = directory.resolve("figures.json");
 
-            assertThat(etcd.keyNames()).hasSize(6).contains("/again/load-test/client-1/key-2");
-            assertThat(run.out())
-                    .containsPattern("pair +6 ")
-                    .containsPattern("put +6 ")
-                    .containsPattern("get +6 ");
-        }
+        assertThat(workload("W5 --workers=2 --ops=25 --rounds=2 --json=" + json).exitCode())
+                .isZero();
+
+        // Each round also puts a key to connect, and deletes its prefix.
+        assertThat(benchKeys().getHeader().getRevision() - before).isEqualTo(2 * 52);
+        assertThat(Figures.read(json).of("server", "W5").get("operations")).containsExactly(50.0, 50.0);
     }
 
     @Test
-    void cappedModeReusesKeys() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd()) {
-            CommandRun run = workload(etcd, "W3 --workers=10 --ops=1100 --mode=capped");
+    void otherKeysAndTheirHistorySurvive() {
+        long old = kv.put(Requests.put(copyFromUtf8("/app/setting"), copyFromUtf8("old")))
+                .getHeader()
+                .getRevision();
+        kv.put(Requests.put(copyFromUtf8("/app/setting"), copyFromUtf8("new")));
 
-            assertThat(run.exitCode()).isZero();
-            assertThat(etcd.keyNames())
-                    .hasSizeLessThanOrEqualTo(4 * 1000)
-                    .allMatch(key -> key.matches("/mixed/put-[0-3]-\\d{1,3}"));
-            assertThat(run.out())
-                    .containsPattern("all +11000 ")
-                    .containsPattern("put +4400 ")
-                    .containsPattern("get +4400 ")
-                    .containsPattern("range +1100 ")
-                    .containsPattern("delete +1100 ");
-        }
+        assertThat(workload("W1 --workers=2 --ops=5 --key-prefix=/app/").exitCode())
+                .isZero();
+        CommandRun refused = workload("W6");
+
+        assertThat(refused.err()).contains("needs --compact");
+        assertThat(refused.exitCode()).isEqualTo(2);
+        assertThat(kv.range(Requests.directory("/app/", 0)).getCount()).isEqualTo(1);
+        assertThat(kv.range(Requests.directory("/app/", 0).toBuilder()
+                                .setRevision(old)
+                                .build())
+                        .getKvs(0)
+                        .getValue())
+                .isEqualTo(copyFromUtf8("old"));
     }
 
     @Test
-    void watchersOfOnePrefixSeeEveryPut() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd()) {
-            assertThat(workload(etcd, "W4 --watchers=10 --ops=20 --shared-prefix")
-                            .out())
-                    .contains("events_expected: 200\n", "events_delivered: 200\n", "events_lost: 0\n");
+    void interruptedRunDeletesMoreKeysThanOneRequestTakes() throws Exception {
+        FutureTask<CommandRun> run = new FutureTask<>(() -> workload("W2 --workers=100 --seconds=600"));
+        Thread thread = Thread.ofPlatform().start(run);
+        while (benchKeys().getCount() < 5_500) {
+            Thread.sleep(50);
         }
+
+        thread.interrupt();
+
+        assertThat(run.get().err()).contains("interrupted");
+        assertThat(run.get().exitCode()).isEqualTo(1);
+        assertThat(benchKeys().getCount()).isZero();
     }
 
     @Test
-    void transactionsReportExistingKeys() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd()) {
-            assertThat(workload(etcd, "W5 --workers=2 --ops=5").out()).contains("keys_that_existed: 0");
-            assertThat(workload(etcd, "W5 --workers=2 --ops=6").out()).contains("keys_that_existed: 10");
-        }
-    }
+    void rejectedWritesFailTheCommand() {
+        CommandRun run = workload("W2 --workers=1 --ops=2 --value-bytes=1600000");
 
-    @Test
-    void compactsToTheRevisionOfTheLastPut() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd()) {
-            assertThat(workload(etcd, "W6 --ops=30").exitCode()).isZero();
-            assertThat(etcd.compacted()).isEqualTo(1 + 60);
-            assertThat(etcd.keyNames()).hasSize(30).contains("/rocksdb-compact/key-00029");
-        }
-    }
-
-    @Test
-    void writesResultsAsJson() throws Exception {
-        Path json = dir.resolve("w5.json");
-        try (FakeEtcd etcd = new FakeEtcd()) {
-            workload(etcd, "W5 --workers=2 --ops=5 --json=" + json + " --disk=" + dir);
-        }
-        assertThat(Files.readString(json))
-                .contains(
-                        "\"id\": \"W5\"", "\"p999_us\"", "\"published\"", "\"disk_flush_p99_us\"", "\"failures\": []");
-    }
-
-    @Test
-    void failsAboveTheAllowedErrorRate() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.FAILED_PUTS)) {
-            CommandRun run = workload(etcd, "W2 --workers=2 --ops=5");
-
-            assertThat(run.exitCode()).isEqualTo(1);
-            assertThat(run.out())
-                    .contains("errors: 10 {RESOURCE_EXHAUSTED=10}")
-                    .contains("10 x RESOURCE_EXHAUSTED: etcdserver: mvcc: 100 % of space used")
-                    .contains("FAILED: 10 errors");
-        }
-    }
-
-    @Test
-    void repeatedEventsFail() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.REPEATED_EVENTS)) {
-            CommandRun run = workload(etcd, "W4 --watchers=4 --ops=20");
-
-            assertThat(run.exitCode()).isEqualTo(1);
-            assertThat(run.out()).contains("FAILED").contains("repeated");
-        }
-    }
-
-    @Test
-    void reportsARefusedConnection() throws Exception {
-        CommandRun run = workload(CommandRun.deadEndpoint(), "W1");
-
+        assertThat(run.out()).contains("| failures | 2 |", "FAILED: W2, round 1 of 1", "request is too large");
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("Connection refused");
+    }
+
+    @Test
+    void unreachableServerFailsWithTheCause() throws Exception {
+        CommandRun run = CommandRun.of(List.of("workload", "W1", "--endpoint=" + CommandRun.deadEndpoint()));
+
+        assertThat(run.err()).contains("UNAVAILABLE", "Connection refused");
+        assertThat(run.exitCode()).isEqualTo(1);
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "W1 --workers=-1",
-                "W1 --ops=-1",
-                "W1 --ops=5 --seconds=1",
-                "W1 --conns=0",
-                "W2 --rate=-5",
-                "W2 --seconds=100000",
-                "W3 --workers=11",
-                "W3 --rate=100",
-                "W4 --seconds=1",
-                "W4 --watchers=0",
-                "W4 --watchers=2 --streams=3",
-                "W6 --rate=5",
-                "W7"
+                "--workers=0",
+                "--seconds=NaN",
+                "--rate=-1",
+                "--etcd=etcd",
+                "--cert=alone.crt",
+                "--endpoint=ftp://127.0.0.1:1",
+                "--endpoint=127.0.0.1"
             })
-    void rejectsInvalidArguments(String command) throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd()) {
-            CommandRun run = workload(etcd, command);
+    void invalidOptionIsNamed(String option) {
+        CommandRun run = workload("W1 " + option);
 
-            assertThat(run.exitCode()).isEqualTo(CommandLine.ExitCode.USAGE);
-            assertThat(run.err()).isNotBlank();
-        }
+        assertThat(run.err()).contains(option.substring(0, option.indexOf('=')));
+        assertThat(run.exitCode()).isEqualTo(2);
     }
 }

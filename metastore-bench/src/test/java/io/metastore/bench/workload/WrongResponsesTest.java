@@ -1,0 +1,111 @@
+package io.metastore.bench.workload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.bench.client.Client;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Shows that the workloads notice a server's faults. */
+@Timeout(30)
+class WrongResponsesTest {
+    /** Loses every write, and finds every key of a transaction. */
+    private static final class FaultyClient implements Client {
+        private Listener listener;
+
+        @Override
+        public long put(String key, String value) {
+            return 1;
+        }
+
+        @Override
+        public String get(String key) {
+            return "stale";
+        }
+
+        @Override
+        public void delete(String key) {}
+
+        @Override
+        public int range(String prefix, int limit) {
+            return 0;
+        }
+
+        @Override
+        public boolean create(String key, String value) {
+            return false;
+        }
+
+        @Override
+        public void compact(long revision) {}
+
+        @Override
+        public void watch(String prefix, Listener watcher) {
+            listener = watcher;
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private final FaultyClient client = new FaultyClient();
+    private final Tally tally = new Tally();
+
+    @ParameterizedTest
+    @CsvSource({"W1, 0, last put", "W3, 4, 100 keys", "W5, 0, existed", "W6, 400, last put"})
+    void wrongResponseFailsTheOperation(Workload workload, long number, String message) {
+        Script script = new Scripts(workload.plan(), "/p/").prepare(client);
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> script.operate(client, 0, number))
+                .withMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1 2 3,",
+        "1 3, received 2 of 3 events",
+        "1 2 3 4, received 4 of 3 events",
+        "1 2 2, revision 2 followed 2",
+        "1 3 2, revision 2 followed 3"
+    })
+    void eventsMustArriveOnceAndInOrder(String revisions, String failure) throws Exception {
+        Script script = new WatchScript(
+                new Plan.Data("/", 0, 1, false), "/p/", UnaryOperator.identity(), client, Duration.ofMillis(50));
+        for (int put = 0; put < 3; put++) {
+            script.operate(client, 0, put);
+        }
+        Stream.of(revisions.split(" "))
+                .forEach(revision -> client.listener.onPut(Long.parseLong(revision), System.nanoTime() + " "));
+
+        script.finish(tally);
+
+        if (failure == null) {
+            assertThat(tally.failure()).isEmpty();
+        } else {
+            assertThat(tally.failure().orElseThrow()).contains(failure);
+        }
+    }
+
+    @Test
+    void stallCountsInEveryOperationThatItDelays() throws Exception {
+        Script stallsOnce = (_, _, number) -> {
+            Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(number == 0 ? 200 : 0));
+            return "put";
+        };
+
+        try (Workers workers = new Workers(new Plan.Pace(1, 10, 0, 1_000), stallsOnce, List.of(client), tally)) {
+            assertThat(workers.await(Duration.ofSeconds(20))).isTrue();
+        }
+
+        assertThat(tally.figures(1).get("p50-ms")).isGreaterThan(180);
+    }
+}

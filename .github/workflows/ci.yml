@@ -16,41 +16,54 @@ permissions:
   contents: read
 
 jobs:
+  # One job for each lane of .ci/run.
   linux:
+    name: ${{ matrix.lane }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        lane: [unit, integration, faults, packages, procedures, load]
+    env:
+      LANE: ${{ matrix.lane }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # upgrade tests build earlier releases
           persist-credentials: false
       - uses: ./.github/actions/tools
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
+        if: matrix.lane == 'packages'
         with:
           node-version: 26
-      - run: .ci/run
+      - name: Install what .ci/run can install only as root
+        if: matrix.lane != 'load'
+        run: sudo apt-get update && sudo apt-get install -y haproxy strace
+      - run: .ci/run "$LANE"
       - name: Run the runbook, which .ci/run skips without root
+        if: matrix.lane == 'packages'
         run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/manual/runbook
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
-          name: reports-linux
+          name: reports-${{ matrix.lane }}
           path: '**/target/*-reports/'
 
   macos:
     runs-on: macos-15
     timeout-minutes: 40
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
           cache: maven
       - run: ./mvnw -B verify
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: reports-macos
@@ -70,7 +83,7 @@ jobs:
       EXECUTION: ${{ matrix.execution }}
       SEED: ${{ inputs.nightly-seed }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # upgrade tests build earlier releases
           persist-credentials: false
@@ -82,7 +95,7 @@ jobs:
           seed=${SEED:-$SRANDOM}
           echo "To repeat this job: .ci/nightly $EXECUTION $seed" | tee -a "$GITHUB_STEP_SUMMARY"
           sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/nightly "$EXECUTION" "$seed"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: reports-nightly-${{ matrix.execution }}
@@ -95,7 +108,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/tools
@@ -107,7 +120,7 @@ jobs:
       - run: K8S_RESTORES=1 .ci/kubernetes
       - run: sudo apt-get update && sudo apt-get install -y nftables
       - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/manual/runbook procedures
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: reports-nightly-applications
@@ -118,10 +131,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
@@ -135,7 +148,7 @@ jobs:
     env:
       TAG: ${{ github.ref_type == 'tag' && github.ref_name || 'v0.0.0-ci' }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/tools

@@ -58,7 +58,8 @@ summarize() {
   cat "$scratch/stages"
   echo "== total $SECONDS s"
   # Counts test cases, because the header of a report omits nested classes and properties.
-  cat {metastore-*,metastore-server/metastore-*}/target/*-reports/TEST-*.xml | tr '\n' ' ' | grep -oE '<testcase [^>]*> *(<(failure|error|skipped))?' | awk '
+  # A lane may have no report in one of the two places.
+  { cat {metastore-*,metastore-server/metastore-*}/target/*-reports/TEST-*.xml 2>/dev/null || true; } | tr '\n' ' ' | grep -oE '<testcase [^>]*> *(<(failure|error|skipped))?' | awk '
     /<(failure|error)$| failure="/ { failed++ }
     /<skipped$/ { skipped++ }
     END { printf "%d passed, %d failed, %d skipped\n", NR - failed - skipped, failed, skipped; exit (failed > 0 || NR == skipped + 0) }

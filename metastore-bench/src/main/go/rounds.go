@@ -49,9 +49,13 @@ func alternate(o options) error {
 		r.Conditions = append(r.Conditions, server+": "+describeVersion(string(version)))
 	}
 	r.Conditions = append(r.Conditions, "options: "+o.describe())
-	// An unwritable file must fail the command before it measures.
-	if err := r.write(o.text("json")); err != nil {
-		return err
+	if name := o.text("json"); name != "" {
+		// An unwritable file must fail the command before it measures.
+		file, err := os.OpenFile(name, os.O_CREATE|os.O_WRONLY, 0o644)
+		if err != nil {
+			return err
+		}
+		file.Close()
 	}
 	for round := range o.number("rounds") {
 		for _, server := range servers {

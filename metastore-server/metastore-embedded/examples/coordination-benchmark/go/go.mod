@@ -2,7 +2,7 @@ module recipes
 
 go 1.27.0
 
-require go.etcd.io/etcd/client/v3 v3.7.3
+require go.etcd.io/etcd/client/v3 v3.7.5
 
 require (
 	github.com/coreos/go-semver v0.3.1 // indirect

@@ -2,6 +2,7 @@ package io.metastore.bench.jmh;
 
 import io.metastore.bench.figures.Figures;
 import io.metastore.bench.figures.Spread;
+import io.metastore.server.config.Version;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +28,11 @@ import org.openjdk.jmh.runner.options.VerboseMode;
  * @param log receives JMH's own output
  */
 public record Alternation(@Nullable Path etcd, Path workDir, PrintStream log, Consumer<String> progress) {
+    /** Returns the commit of the embedded member. */
+    public static String commit() {
+        return Version.commit();
+    }
+
     /** Each trial has a new member, which warms up for half as long as it is measured. */
     public void measure(Duration warmUp, Duration iteration, int rounds, Figures figures)
             throws RunnerException, InterruptedException {

@@ -75,9 +75,12 @@ final class Measurement {
                         Map.of("rss-mib", cluster.usage().residentMib()));
             }
             Comparison comparison = new Comparison(clusters.all(), true, figures, step);
-            // A fixed rate would warm up little.
+            // A fixed rate or count would warm up little.
             comparison.warmUp(
-                    plans.stream().map(plan -> plan.with(plan.pace().atRate(0))).toList(), warmUpSeconds);
+                    plans.stream()
+                            .map(plan -> plan.with(plan.pace().atRate(0).forSeconds(warmUpSeconds)))
+                            .toList(),
+                    warmUpSeconds);
             comparison.measure(plans, profile.rounds());
         }
     }
@@ -86,6 +89,7 @@ final class Measurement {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         Map<String, String> facts = figures.conditions();
         facts.put("date", LocalDate.now(ZoneOffset.UTC).toString());
+        facts.put("jmh-commit", Alternation.commit());
         facts.put("profile", profile.name());
         facts.put("rounds", Integer.toString(profile.rounds()));
         facts.put("os", system.getName() + " " + system.getVersion());

@@ -89,12 +89,13 @@ public final class Report {
         return figures.ratioText(scenario, figure);
     }
 
-    /** Lists the scenarios, given as pairs of label and name, in which MetaStore's figure is on the given side of etcd's. */
+    /** Lists the scenarios, given as label and name, in which all of MetaStore's rounds are on one side of etcd's. */
     public String ratios(List<List<String>> scenarios, String figure, boolean higher) {
         String list = scenarios.stream()
                 .filter(row -> {
-                    double ratio = figures.ratio(row.getLast(), figure);
-                    return higher ? ratio > 1 : ratio < 1;
+                    Spread ours = figures.spread(Figures.METASTORE, row.getLast(), figure);
+                    Spread theirs = figures.spread(Figures.ETCD, row.getLast(), figure);
+                    return higher ? ours.min() > theirs.max() : ours.max() < theirs.min();
                 })
                 .map(row -> row.getFirst() + " " + ratio(row.getLast(), figure))
                 .collect(Collectors.joining(", "));

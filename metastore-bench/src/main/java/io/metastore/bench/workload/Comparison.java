@@ -6,6 +6,7 @@ import io.metastore.bench.server.Cluster;
 import io.metastore.bench.server.Usage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -22,11 +23,11 @@ public record Comparison(List<Cluster> clusters, boolean compacts, Figures figur
     private static final int MAX_IDLE_WINDOWS = 50;
     private static final double IDLE_CORES = 0.3;
 
-    /** Runs each plan for the given time, in bursts. etcd has no JIT compiler, so it gets one burst. */
+    /** Runs each plan in bursts, for at most the given time. etcd has no JIT compiler, so it gets one burst. */
     public void warmUp(List<Plan> plans, double seconds) throws InterruptedException {
         for (double done = 0; done < seconds; done += BURST_SECONDS) {
             for (Plan plan : plans) {
-                Plan burst = plan.with(plan.pace().forSeconds(Math.min(BURST_SECONDS, seconds - done)));
+                Plan burst = plan.with(plan.pace().atMost(Math.min(BURST_SECONDS, seconds - done)));
                 for (Cluster cluster : clusters) {
                     if (done == 0 || !cluster.name().equals(Figures.ETCD)) {
                         var _ = run("warm-up", burst, cluster);
@@ -41,23 +42,25 @@ public record Comparison(List<Cluster> clusters, boolean compacts, Figures figur
         for (int round = 0; round < rounds; round++) {
             for (Plan plan : plans) {
                 for (Cluster cluster : round % 2 == 0 ? clusters : clusters.reversed()) {
-                    Run run = run("round " + (round + 1) + " of " + rounds, plan, cluster);
-                    figures.add(cluster.name(), plan.name(), run.figures());
+                    Map<String, Double> run = run("round " + (round + 1) + " of " + rounds, plan, cluster);
+                    figures.add(cluster.name(), plan.name(), run);
                 }
             }
         }
     }
 
-    private Run run(String stage, Plan plan, Cluster cluster) throws InterruptedException {
-        Run run = Run.of(plan, cluster, compacts || cluster.isOurs());
-        String label = plan.name() + ", " + stage + ", " + cluster.name();
-        run.failure().ifPresent(failure -> figures.failures().add(label + ": " + failure));
-        progress.accept("%s: %s operations/s, server CPU per operation in us: %s%s"
+    private Map<String, Double> run(String stage, Plan plan, Cluster cluster) throws InterruptedException {
+        String label = plan.name() + ", " + stage + ", " + cluster.name() + ": ";
+        Map<String, Double> run = new Run(plan, cluster, failure -> {
+                    figures.failures().add(label + failure);
+                    progress.accept(label + failure);
+                })
+                .execute(compacts || cluster.isOurs());
+        progress.accept("%s%s operations/s, server CPU per operation in us: %s"
                 .formatted(
                         label,
-                        Spread.text(run.figures().getOrDefault("per-s", Double.NaN)),
-                        Spread.text(run.figures().getOrDefault("cpu-us-per-op", Double.NaN)),
-                        run.failure().map(failure -> "; " + failure).orElse("")));
+                        Spread.text(run.getOrDefault("per-s", Double.NaN)),
+                        Spread.text(run.getOrDefault("cpu-us-per-op", Double.NaN))));
         if (cluster.isOurs()) {
             awaitIdle(cluster);
         }

@@ -19,6 +19,10 @@ public record Plan(String name, Workload workload, Client.Kind client, Pace pace
             return new Pace(workers, 0, duration, rate);
         }
 
+        Pace atMost(double duration) {
+            return new Pace(workers, operations, duration, rate);
+        }
+
         public Pace atRate(double perSecond) {
             return new Pace(workers, operations, seconds, perSecond);
         }

@@ -1,5 +1,6 @@
 package io.metastore.bench.workload;
 
+import io.grpc.StatusRuntimeException;
 import io.metastore.bench.client.Client;
 import io.metastore.bench.client.StubClient;
 import io.metastore.bench.server.Cluster;
@@ -9,49 +10,66 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 
-/** The result of one run of a plan. The run writes only below a new prefix, which it deletes afterwards. */
-record Run(Map<String, Double> figures, Optional<String> failure) {
+/** One run of a plan. It writes only below a new prefix, which it deletes afterwards. */
+final class Run {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
     private static final double MIB = 1 << 20;
 
-    /** With {@code compacts}, it finally compacts the cluster's whole history. */
-    static Run of(Plan plan, Cluster cluster, boolean compacts) throws InterruptedException {
-        String prefix = plan.data().parent()
+    private final Plan plan;
+    private final Cluster cluster;
+    private final Consumer<String> onFailure;
+    private final String prefix;
+
+    Run(Plan plan, Cluster cluster, Consumer<String> onFailure) {
+        this.plan = plan;
+        this.cluster = cluster;
+        this.onFailure = onFailure;
+        prefix = plan.data().parent()
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong()) + "/";
+    }
+
+    /** Returns the figures. With {@code compacts}, it finally compacts the cluster's whole history. */
+    Map<String, Double> execute(boolean compacts) throws InterruptedException {
         try (StubClient admin = new StubClient(cluster.connection(), 0)) {
             if (admin.range(prefix, 1) > 0) {
                 throw new IllegalStateException("the new prefix " + prefix + " already has keys");
             }
-            try (var _ = new CleanUp(admin, prefix, compacts)) {
-                return connectAndMeasure(plan, cluster, prefix);
+        }
+        try {
+            return connectAndMeasure();
+        } finally {
+            // An interrupted thread could make no call.
+            boolean interrupted = Thread.interrupted();
+            cleanUp(compacts);
+            if (interrupted) {
+                Thread.currentThread().interrupt();
             }
         }
     }
 
-    private record CleanUp(StubClient admin, String prefix, boolean compacts) implements AutoCloseable {
-        @Override
-        public void close() {
-            // An interrupted thread could make no call. The run throws its InterruptedException anyway.
-            boolean interrupted = Thread.interrupted();
-            try {
+    /** Tries each member, because the load may have outlived one. */
+    private void cleanUp(boolean compacts) {
+        String step = "delete the prefix " + prefix;
+        String failure = "";
+        for (int member = 0; member < cluster.connection().members().size(); member++) {
+            try (StubClient admin = new StubClient(cluster.connection(), member)) {
                 long revision = admin.deletePrefix(prefix);
+                step = "compact";
                 if (compacts) {
                     admin.compact(revision);
                 }
-            } catch (RuntimeException e) {
-                throw new IllegalStateException("cannot clean up the prefix " + prefix, e);
-            } finally {
-                if (interrupted) {
-                    Thread.currentThread().interrupt();
-                }
+                return;
+            } catch (StatusRuntimeException e) {
+                failure = "cannot " + step + ": " + e.getMessage();
             }
         }
+        onFailure.accept(failure);
     }
 
-    private static Run connectAndMeasure(Plan plan, Cluster cluster, String prefix) throws InterruptedException {
+    private Map<String, Double> connectAndMeasure() throws InterruptedException {
         List<Client> clients = new ArrayList<>();
         try {
             for (int member = 0; member < cluster.connection().members().size(); member++) {
@@ -59,27 +77,26 @@ record Run(Map<String, Double> figures, Optional<String> failure) {
                 // Connects, and fails early without the permission to write.
                 var _ = clients.getLast().put(prefix + "connected", "");
             }
-            return measure(plan, cluster, new Scripts(plan, prefix).prepare(clients.getFirst()), clients);
+            return measure(new Scripts(plan, prefix).prepare(clients.getFirst()), clients);
         } finally {
             clients.forEach(Client::close);
         }
     }
 
-    private static Run measure(Plan plan, Cluster cluster, Script script, List<Client> clients)
-            throws InterruptedException {
-        Tally tally = new Tally();
+    private Map<String, Double> measure(Script script, List<Client> clients) throws InterruptedException {
         List<Usage> samples = new ArrayList<>(List.of(cluster.usage()));
-        long start = System.nanoTime();
+        Tally tally = new Tally();
         try (Workers workers = new Workers(plan.pace(), script, clients, tally)) {
             while (!workers.await(SAMPLE_INTERVAL)) {
                 samples.add(cluster.usage());
             }
         }
         script.finish(tally);
-        Map<String, Double> figures = tally.figures((System.nanoTime() - start) / 1e9);
         samples.add(cluster.usage());
+        tally.failure().ifPresent(onFailure);
+        Map<String, Double> figures = tally.figures();
         addUsage(samples, tally.successes(), figures);
-        return new Run(figures, tally.failure());
+        return figures;
     }
 
     private static void addUsage(List<Usage> samples, long operations, Map<String, Double> figures) {
@@ -89,7 +106,7 @@ record Run(Map<String, Double> figures, Optional<String> failure) {
         figures.put("log-bytes-per-op", used.logBytes() / operations);
         figures.put("disk-bytes-per-op", used.writtenBytes() / operations);
         figures.put("cores", used.cores());
-        // The last interval is too short for the resolution of CPU times.
+        // The last interval may be too short for the resolution of CPU times.
         double peakCores = used.cores();
         for (int i = 1; i < samples.size() - 1; i++) {
             peakCores =

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAccumulator;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
@@ -16,16 +17,25 @@ final class Tally {
     private final Map<String, Histogram> latencies = new ConcurrentSkipListMap<>();
     private final AtomicLong failures = new AtomicLong();
     private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
+    private final long startNanos = System.nanoTime();
+    private final LongAccumulator elapsedNanos = new LongAccumulator(Math::max, 0);
     private long expectedEvents;
     private @Nullable Histogram eventLatency;
 
     void succeed(String kind, long nanos) {
+        lastedUntil(System.nanoTime());
         latencies.computeIfAbsent(kind, _ -> new ConcurrentHistogram(3)).recordValue(nanos);
     }
 
     void fail(Throwable cause) {
+        lastedUntil(System.nanoTime());
         failures.incrementAndGet();
         firstFailure.compareAndSet(null, cause);
+    }
+
+    /** The run ends with its last response or event, whenever the caller notices that. */
+    void lastedUntil(long nanoTime) {
+        elapsedNanos.accumulate(nanoTime - startNanos);
     }
 
     /** Must follow the workers. */
@@ -43,7 +53,8 @@ final class Tally {
                 .map(first -> failures + " failed, the first with " + Throwables.getRootCause(first));
     }
 
-    Map<String, Double> figures(double seconds) {
+    Map<String, Double> figures() {
+        double seconds = elapsedNanos.get() / 1e9;
         Map<String, Double> figures = new LinkedHashMap<>();
         figures.put("operations", (double) successes());
         figures.put("failures", failures.doubleValue());

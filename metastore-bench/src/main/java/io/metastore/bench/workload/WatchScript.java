@@ -19,6 +19,7 @@ final class WatchScript implements Script {
     private final AtomicLong received = new AtomicLong();
     private final Histogram putToEvent = new ConcurrentHistogram(3);
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private volatile long lastEventNanos = System.nanoTime();
 
     WatchScript(Plan.Data data, String prefix, UnaryOperator<String> padded, Client client, Duration eventTimeout) {
         this.eventTimeout = eventTimeout;
@@ -62,6 +63,7 @@ final class WatchScript implements Script {
         } else if (received.get() != expected.get()) {
             tally.fail(new IllegalStateException("received " + received + " of " + expected + " events"));
         }
+        tally.lastedUntil(lastEventNanos);
         tally.events(expected.get(), putToEvent);
     }
 
@@ -74,7 +76,9 @@ final class WatchScript implements Script {
                 onFailure(new IllegalStateException("the event of revision " + revision + " followed " + lastRevision));
             }
             lastRevision = revision;
-            putToEvent.recordValue(System.nanoTime() - Long.parseLong(value, 0, value.indexOf(' '), 10));
+            long now = System.nanoTime();
+            lastEventNanos = now;
+            putToEvent.recordValue(now - Long.parseLong(value, 0, value.indexOf(' '), 10));
             received.incrementAndGet();
         }
 

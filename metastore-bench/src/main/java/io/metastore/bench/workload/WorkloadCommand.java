@@ -8,11 +8,14 @@ import io.metastore.bench.server.Clusters;
 import io.metastore.bench.server.ServerOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -72,8 +75,8 @@ public final class WorkloadCommand implements Callable<Integer> {
     @Option(names = "--compact", description = "discard the whole history of --endpoint after each run; W6 needs it")
     private boolean compacts;
 
-    @Option(names = "--warmup-seconds", description = "unmeasured load of each workload (${DEFAULT-VALUE})")
-    private double warmUpSeconds = 4;
+    @Option(names = "--warmup-seconds", description = "unmeasured load of each workload (4, or 0 with --endpoint)")
+    private @Nullable Double warmUpSeconds;
 
     @Option(names = "--rounds", description = "measured runs of each workload and server (${DEFAULT-VALUE})")
     private int rounds = 1;
@@ -83,40 +86,50 @@ public final class WorkloadCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        checkOptions();
-        Figures figures = new Figures();
-        // An unwritable file must fail the command before it measures.
-        save(figures);
         Connection connection = endpoints.connection();
+        checkOptions(connection != null);
+        if (json != null) {
+            // An unwritable file must fail the command before it measures.
+            Files.newOutputStream(json, StandardOpenOption.CREATE, StandardOpenOption.APPEND)
+                    .close();
+        }
         if (connection == null) {
             try (Clusters clusters = Clusters.start(servers.programs(), 1, servers.workDir)) {
-                measure(clusters.all(), figures);
-            }
-        } else {
-            if (servers.namesAServer()) {
-                throw new IllegalArgumentException("--endpoint excludes --metastore, --metastore-arg and --etcd");
-            }
-            if (workloads.contains(Workload.W6) && !compacts) {
-                throw new IllegalArgumentException("W6 discards the history of all keys, so it needs --compact");
-            }
-            try (Cluster cluster = Cluster.running(connection)) {
-                measure(List.of(cluster), figures);
+                return measure(clusters.all(), Objects.requireNonNullElse(warmUpSeconds, 4.0));
             }
         }
-        PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
-        workloads.stream().distinct().forEach(workload -> out.println(figures.table(workload.name())));
-        figures.failures().forEach(failure -> out.println("FAILED: " + failure));
-        out.flush();
-        save(figures);
+        try (Cluster cluster = Cluster.running(connection)) {
+            return measure(List.of(cluster), Objects.requireNonNullElse(warmUpSeconds, 0.0));
+        }
+    }
+
+    /** Reports the completed runs even if a later one cannot start. Returns the exit code. */
+    private int measure(List<Cluster> clusters, double warmUp) throws IOException, InterruptedException {
+        CommandLine console = Objects.requireNonNull(spec).commandLine();
+        Figures figures = new Figures();
+        Comparison comparison = new Comparison(clusters, compacts, figures, console.getErr()::println);
+        List<Plan> plans = workloads.stream().map(this::plan).toList();
+        try {
+            comparison.warmUp(plans, warmUp);
+            comparison.measure(plans, rounds);
+        } catch (InterruptedException | RuntimeException e) {
+            figures.failures().add("the command did not complete");
+            throw e;
+        } finally {
+            if (!figures.rounds().isEmpty()) {
+                report(figures, console.getOut());
+            }
+        }
         return figures.failures().isEmpty() ? 0 : 1;
     }
 
-    private void measure(List<Cluster> clusters, Figures figures) throws InterruptedException {
-        PrintWriter progress = Objects.requireNonNull(spec).commandLine().getErr();
-        Comparison comparison = new Comparison(clusters, compacts, figures, progress::println);
-        List<Plan> plans = workloads.stream().map(this::plan).toList();
-        comparison.warmUp(plans, warmUpSeconds);
-        comparison.measure(plans, rounds);
+    private void report(Figures figures, PrintWriter out) throws IOException {
+        workloads.stream().distinct().forEach(workload -> out.println(figures.table(workload.name())));
+        figures.failures().forEach(failure -> out.println("FAILED: " + failure));
+        out.flush();
+        if (json != null) {
+            figures.write(json);
+        }
     }
 
     private Plan plan(Workload workload) {
@@ -131,13 +144,13 @@ public final class WorkloadCommand implements Callable<Integer> {
                 workload.name(), workload, client, pace, new Plan.Data(parent, valueBytes, watchers, sharedPrefix));
     }
 
-    private void save(Figures figures) throws IOException {
-        if (json != null) {
-            figures.write(json);
+    private void checkOptions(boolean hasEndpoint) {
+        if (hasEndpoint && servers.namesAServer()) {
+            throw new IllegalArgumentException("--endpoint excludes --metastore, --metastore-arg and --etcd");
         }
-    }
-
-    private void checkOptions() {
+        if (hasEndpoint && workloads.contains(Workload.W6) && !compacts) {
+            throw new IllegalArgumentException("W6 discards the history of all keys, so it needs --compact");
+        }
         requireRange("--workers", workers, 1, 100_000);
         requireRange("--ops", operations, 1, Integer.MAX_VALUE);
         requireRange("--seconds", seconds, 0.001, 86_400);

@@ -21,7 +21,7 @@
 # MetaStore Performance Test Report
 
 - **Date**: ${facts.date}
-- **Version**: commit ${facts.MetaStore}<#if etcd>, beside etcd ${facts.etcd}</#if>
+- **Version**: commit ${facts.MetaStore}<#if facts["jmh-commit"] != facts.MetaStore> (JMH: ${facts["jmh-commit"]})</#if><#if etcd>, beside etcd ${facts.etcd}</#if>
 - **Test Duration**: ${facts.minutes} minutes<#if quick>, in the quick form: one round, a quarter of each test's size, and a JVM that is not fully warm</#if>
 
 ## Executive Summary
@@ -55,7 +55,7 @@ ${failure?replace("\n", " ")}
 A figure is the median of its rounds, with their minimum and maximum in brackets. A **ratio** is MetaStore's median divided by etcd's.
 So MetaStore is better above 1 for throughput, and below 1 for latency, CPU and memory. Where the ranges overlap, the difference may be noise.
 
-The client shares the cores with the server, and so limits the throughput. Server CPU per operation shows what the server alone costs.
+The client shares the cores with the server, and so limits the throughput. Server CPU per operation leaves the client out.
 
 ## Test Environment
 
@@ -69,7 +69,7 @@ The client shares the cores with the server, and so limits the throughput. Serve
 
 ### Configuration
 
-One member runs on loopback without TLS, with a quota of 8 GiB and <#if facts.flags?has_content>`${facts.flags}`<#else>otherwise default flags</#if>.
+In the load tests, one member runs on loopback without TLS, with a quota of 8 GiB and <#if facts.flags?has_content>`${facts.flags}`<#else>otherwise default flags</#if>.
 The original's limits of 10,000 connections, 5,000 requests and 2,048 MB are not set.
 
 ## Test Methodology
@@ -79,7 +79,7 @@ As in the original, a client is a worker with one operation in flight, and all c
 
 In the load tests, the server is a separate process. A wrong response or a lost event counts as a failure. After each round, its keys are deleted and compacted.
 
-The micro-benchmarks come from JMH. As in the original, the member runs in the client's process.<#if etcd> The same benchmarks call etcd in a process of its own.</#if>
+The micro-benchmarks come from JMH. As in the original, the member runs in the client's process, without a quota. Its CPU time therefore includes the client's garbage collection and compilation.<#if etcd> The same benchmarks call etcd in a process of its own.</#if>
 
 ## Test Results
 
@@ -167,11 +167,12 @@ ${tables.valueSizes()}
 ## Performance Analysis
 
 <#if etcd>
-These lists name each scenario with its ratio.
+These lists give ratios, and omit a scenario if the two ranges overlap.
 
 ### Strengths
 
-- **More throughput than etcd**: ${report.ratios(saturated, "per-s", true)}.
+- **More throughput than etcd**: ${report.ratios(saturated + micro, "per-s", true)}.
+- **Less CPU per operation in the load tests**: ${report.ratios(loads, "cpu-us-per-op", false)}.
 - **A lower P99 latency**: ${report.ratios(loads, "p99-ms", false)}.
 
 ### Areas for Optimization
@@ -228,15 +229,21 @@ CPU distribution over MetaStore's busiest threads: ${report.threads("W2")}.
 
 ## Test Execution Details
 
+### Test Commands
+
 The report, one load test, and the micro-benchmarks alone:
 
 ```sh
-metastore-bench/bin/metastore-bench report<#if quick> --quick</#if><#if etcd> --etcd target/etcd/etcd</#if>
+metastore-bench/bin/metastore-bench report<#if quick> --quick</#if><#if etcd> --etcd target/etcd/etcd</#if><#if facts["start-up-cache"] == "true"> --metastore target/metastore/bin/metastore</#if>
 metastore-bench/bin/metastore-bench workload W1
 java -jar metastore-bench/target/benchmarks.jar
 ```
 
 W1 to W5 are the five load tests, and the sustained one adds `--rate=2000`. The README of `metastore-bench` has the build commands.
+
+### Test Files
+
+In `metastore-bench`, the package `workload` has the load tests, and `jmh` the micro-benchmarks.
 
 ## Recommendations
 
@@ -253,6 +260,7 @@ At that cost, 10,000 operations per second need ${report.text(report.ours("W3-th
 
 | The original recommends | Answer |
 | --- | --- |
+| At most 800 operations per second per node | Size by the CPU per operation above, and check your own disks with `workload --endpoint`. |
 | Reading from followers | Every member serves linearizable reads. Give clients all endpoints. |
 | Connection pooling | One event loop serves a connection, so use several on a machine with many cores. |
 | Tuning RocksDB's compaction | The defaults follow the memory budget. The `MetaStoreWriteStalls` alert says when they fall short. |
@@ -265,17 +273,19 @@ At that cost, 10,000 operations per second need ${report.text(report.ours("W3-th
 | --- | --- |
 | Batching Raft proposals | Built: a log entry holds up to 64 commands. The large-scale test needs ${ours("W1", "log-fsyncs-per-op")} fsyncs per PUT. |
 | A faster watch fan-out | Built: each applied batch is posted to the event loops, and a slow watcher reads history without delaying writes. |
+| Batching frequent watch events | Built: the responses of an applied batch share one buffer. |
 | A cache for hot keys | Built: cached keys are served on the connection's event loop. |
 | Linearizable follower reads | Built on ReadIndex, with one round for all waiting reads. |
 | Pipelining AppendEntries | Built: SOFAJRaft keeps several requests in flight to each follower. |
 | Faster serialization | Built: members exchange plain frames instead of gRPC calls. |
+| Cheaper snapshots | Built: a Raft snapshot is a RocksDB checkpoint of hard links. |
 | Rust's Raft library | Not adopted: MetaStore stays embeddable in Java, on SOFAJRaft. |
 | A custom storage engine | Only for the Raft log. Keys stay in RocksDB. |
 | Advanced caching | Built: ranges use indexes that are created on demand. |
 
 ## Conclusion
 
-A warm member completed ${ours("W1", "per-s")} pairs per second<#if etcd>, ${report.ratio("W1", "per-s")} times as many as etcd, with ${report.ratio("W1", "cpu-us-per-op")} of its CPU per pair</#if>.
+One member completed ${ours("W1", "per-s")} pairs per second<#if etcd>, ${report.ratio("W1", "per-s")} times as many as etcd, with ${report.ratio("W1", "cpu-us-per-op")} of its CPU per pair</#if>.
 <#if failures?has_content>Operations failed; see the summary.<#else>No operation failed, and no event was lost.</#if>
 
 This report gives no readiness score, because a benchmark cannot show readiness. It measures neither a new JVM, which is slower, nor TLS, a real network or a large store.

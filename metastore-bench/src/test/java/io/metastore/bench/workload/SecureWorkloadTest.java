@@ -42,6 +42,9 @@ class SecureWorkloadTest {
                 assertThat(run.exitCode()).isZero();
             }
             assertThat(run(command + " --user=load:pass:word").err()).contains("permission denied");
+            CommandRun compacting = run(command + " --user=load:pass:word --key-prefix=/load/ --compact");
+            assertThat(compacting.out()).contains("| events | 10 |", "cannot compact: PERMISSION_DENIED");
+            assertThat(compacting.exitCode()).isEqualTo(1);
             assertThat(run(command + " --user=load:wrong").err())
                     .contains("authentication failed")
                     .doesNotContain("wrong");

@@ -9,6 +9,7 @@ import io.metastore.bench.CommandRun;
 import io.metastore.bench.client.Requests;
 import io.metastore.bench.figures.Figures;
 import io.metastore.server.MetaStoreServer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -39,7 +40,7 @@ class WorkloadCommandTest {
 
     private static CommandRun workload(String arguments) {
         String endpoint = " --endpoint=" + member.clientEndpoints().getFirst();
-        return CommandRun.of(List.of(("workload --warmup-seconds=0 " + arguments + endpoint).split(" ")));
+        return CommandRun.of(List.of(("workload " + arguments + endpoint).split(" ")));
     }
 
     private static RangeResponse benchKeys() {
@@ -122,6 +123,25 @@ class WorkloadCommandTest {
 
         assertThat(run.out()).contains("| failures | 2 |", "FAILED: W2, round 1 of 1", "request is too large");
         assertThat(run.exitCode()).isEqualTo(1);
+    }
+
+    @Test
+    void warmUpKeepsTheOperationLimit() {
+        long before = benchKeys().getHeader().getRevision();
+
+        assertThat(workload("W2 --workers=1 --ops=3 --warmup-seconds=2").exitCode())
+                .isZero();
+
+        assertThat(benchKeys().getHeader().getRevision() - before).isEqualTo(2 * 5);
+    }
+
+    @Test
+    void refusedCommandKeepsEarlierFigures(@TempDir Path directory) throws Exception {
+        Path json = Files.writeString(directory.resolve("figures.json"), "earlier");
+
+        assertThat(workload("W6 --json=" + json).exitCode()).isEqualTo(2);
+
+        assertThat(json).hasContent("earlier");
     }
 
     @Test

@@ -106,6 +106,6 @@ class WrongResponsesTest {
             assertThat(workers.await(Duration.ofSeconds(20))).isTrue();
         }
 
-        assertThat(tally.figures(1).get("p50-ms")).isGreaterThan(180);
+        assertThat(tally.figures().get("p50-ms")).isGreaterThan(180);
     }
 }

@@ -15,16 +15,27 @@ public record Spread(double median, double min, double max) {
 
     /** Formats the median, followed by the range if there is one. */
     public String text() {
-        return text(min).equals(text(max)) ? text(median) : "%s (%s..%s)".formatted(text(median), text(min), text(max));
+        boolean whole = isWhole(median) && isWhole(min) && isWhole(max);
+        String low = text(min, whole);
+        String high = text(max, whole);
+        return low.equals(high) ? low : "%s (%s..%s)".formatted(text(median, whole), low, high);
     }
 
     /** Keeps about three significant digits, and no decimals of a whole number. */
     public static String text(double value) {
+        return text(value, isWhole(value));
+    }
+
+    private static boolean isWhole(double value) {
+        return value == Math.rint(value);
+    }
+
+    private static String text(double value, boolean whole) {
         if (!Double.isFinite(value)) {
             return "not measured";
         }
         double size = Math.abs(value);
-        int decimals = size >= 100 || size == Math.rint(size) ? 0 : size >= 10 ? 1 : size >= 0.095 ? 2 : 3;
+        int decimals = size >= 100 || whole ? 0 : size >= 10 ? 1 : size >= 0.095 ? 2 : 3;
         return String.format(Locale.ROOT, "%,." + decimals + "f", value);
     }
 }

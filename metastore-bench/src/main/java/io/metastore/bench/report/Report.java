@@ -102,14 +102,17 @@ public final class Report {
         return list.isEmpty() ? "none" : list;
     }
 
-    /** Lists the shares of MetaStore's busiest threads. */
-    public String threads(String scenario) {
+    /** Lists the shares of MetaStore's busiest threads. Linux truncates their names, so some have labels. */
+    public String threads(String scenario, Map<String, String> labels) {
         String list = figures.of(Figures.METASTORE, scenario).keySet().stream()
                 .filter(figure -> figure.startsWith(Comparison.THREAD))
                 .sorted(Comparator.comparingDouble(figure -> -ours(scenario, figure)))
                 .limit(BUSIEST_THREADS)
-                .map(figure -> "`%s` %s %%"
-                        .formatted(figure.substring(Comparison.THREAD.length()), Math.round(ours(scenario, figure))))
+                .map(figure -> {
+                    String name = figure.substring(Comparison.THREAD.length());
+                    return labels.getOrDefault(name, "`" + name + "`") + " " + Math.round(ours(scenario, figure))
+                            + " %";
+                })
                 .collect(Collectors.joining(", "));
         return list.isEmpty() ? text(Double.NaN) : list;
     }

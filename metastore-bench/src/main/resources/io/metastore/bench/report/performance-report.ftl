@@ -201,7 +201,7 @@ The original quoted estimates for etcd.<#if etcd> This report measures it on the
 
 ## Resource Utilization
 
-These figures are from the sustained load test, in which the load is the same for every server. The saturating tests before it have grown the heap, which a memory budget would limit.
+These figures are from the sustained load test, in which the load is the same for every server. The saturating tests before it have grown MetaStore's heap, which `--memory-budget` would limit.
 
 ### Memory Usage
 
@@ -217,7 +217,8 @@ These figures are from the sustained load test, in which the load is the same fo
 <@row "Average CPU", "W2", "cores"/>
 <@row "Peak CPU, in one second", "W2", "peak-cores"/>
 
-CPU distribution over MetaStore's busiest threads: ${report.threads("W2")}.
+CPU distribution over MetaStore's busiest threads: ${report.threads("W2", {"metastore-m0-gr": "event loops", "JRaft-LogManage": "Raft log",
+  "JRaft-FSMCaller": "apply thread", "C2 CompilerThre": "optimizing compiler"})}.
 
 ### Disk I/O
 
@@ -256,7 +257,7 @@ Here three members and their client share the ${facts.cpu?keep_before(",")}, und
 <@rate "Throughput, ops/s", "W3-three"/>
 <@row "Errors", "W3-three", "failures"/>
 
-At that cost, 10,000 operations per second need ${report.text(report.ours("W3-three", "cpu-us-per-op") / 100)} cores over all three members, before TLS and the original's 20 % of headroom.
+At that cost, 10,000 operations per second would need ${report.text(report.ours("W3-three", "cpu-us-per-op") / 100)} cores over all three members, before TLS and the original's 20 % of headroom.
 
 | The original recommends | Answer |
 | --- | --- |

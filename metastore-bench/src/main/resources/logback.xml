@@ -5,8 +5,8 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} %msg%n</pattern>
     </encoder>
   </appender>
-  <logger name="com.alipay.sofa.jraft" level="${jraft.log:-error}"/>
-  <root level="warn">
+  <!-- A new JVM would warn of its first slow requests. -->
+  <root level="error">
     <appender-ref ref="console"/>
   </root>
 </configuration>

@@ -21,8 +21,9 @@ import java.util.concurrent.TimeUnit;
 final class AcceptedConnections extends ChannelInboundHandlerAdapter {
     private final ChannelGroup open = new DefaultChannelGroup("connections", ImmediateEventExecutor.INSTANCE);
 
+    /** Synchronized, because the connection may serve a request before this thread has added it. */
     @Override
-    public void channelRead(ChannelHandlerContext listener, Object accepted) {
+    public synchronized void channelRead(ChannelHandlerContext listener, Object accepted) {
         listener.fireChannelRead(accepted);
         open.add((Channel) accepted); // only now does it have the event loop that a stop needs
     }
@@ -34,7 +35,7 @@ final class AcceptedConnections extends ChannelInboundHandlerAdapter {
     }
 
     /** Notifies the HTTP handlers of each connection, ahead of gRPC's request to close it. */
-    void announceStop() {
+    synchronized void announceStop() {
         open.forEach(connection -> connection.pipeline().fireUserEventTriggered(ServerStopping.INSTANCE));
     }
 

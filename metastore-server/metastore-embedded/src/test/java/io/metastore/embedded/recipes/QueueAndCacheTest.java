@@ -263,7 +263,7 @@ class QueueAndCacheTest {
             done.acquire(jobs);
 
             // A claim and a completion each, and more claims if the watches lag.
-            assertThat(transactions() - before).isLessThan(5 * jobs);
+            assertThat(transactions() - before).isLessThan(3 * jobs);
             assertThat(Checks.metric(endpoint, "etcd_network_client_grpc_sent_bytes_total", ""))
                     .isLessThan(2 * jobs * valueBytes);
             queues.forEach(WorkQueue::close);

@@ -49,6 +49,6 @@ class TransactSimulationTest {
 
         System.out.println("first seed " + first + ", outcomes " + outcomes);
         assertThat(violations).isEmpty();
-        assertThat(outcomes.get("returned")).isGreaterThan(outcomes.get("rejected") + outcomes.get("unknown"));
+        assertThat(outcomes.get("returned")).isGreaterThan(2 * (outcomes.get("rejected") + outcomes.get("unknown")));
     }
 }

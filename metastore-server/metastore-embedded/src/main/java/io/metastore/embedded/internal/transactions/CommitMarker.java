@@ -67,6 +67,11 @@ final class CommitMarker {
         this.revision = created.getModRevision();
     }
 
+    /** The last known revision of the key. */
+    long revision() {
+        return revision;
+    }
+
     /** Whether the key was last seen to exist, and no copy of a commit can succeed any more. */
     boolean isUsable() {
         return usable;

@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +31,11 @@ final class CommitMarkers {
             "; a transaction needs a prefix that the user may write. On etcd, or until all members are upgraded, it also needs:"
                     + " etcdctl role grant-permission ROLE --prefix readwrite $'\\xf4\\x8f\\xbf\\xbfmetastore/'";
 
+    /** A client sends no more calls at once. For a user with few permissions, the server checks all markers of a lease to add one. */
+    private static final int MAX_MARKERS = 512;
+
     private final Leases leases;
+    private final Semaphore vacancies = new Semaphore(MAX_MARKERS, true);
 
     // Guarded by this, like the mutable fields of each pool.
     private @Nullable Pool current;
@@ -55,16 +61,34 @@ final class CommitMarkers {
         this.leases = leases;
     }
 
+    /** @param revision of the commit, or of its fence if it was not applied; an earlier one if the marker is gone */
+    record Outcome(boolean applied, long revision) {}
+
     /** See {@link CommitMarker#commit}. */
-    boolean commit(Rpc rpc, Commit commit, Duration settleTimeout) {
-        if (Thread.currentThread().isInterrupted()) {
+    Outcome commit(Rpc rpc, Commit commit, Duration settleTimeout) {
+        try {
+            if (!vacancies.tryAcquire(TimeUnit.NANOSECONDS.convert(rpc.timeout()), TimeUnit.NANOSECONDS)) {
+                throw new RejectedException(
+                        Reason.UNAVAILABLE, "timed out behind " + MAX_MARKERS + " other commits of this client");
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
             throw new RejectedException(Reason.INTERRUPTED, "interrupted before the commit");
         }
+        try {
+            return commitWithMarker(rpc, commit, settleTimeout);
+        } finally {
+            vacancies.release();
+        }
+    }
+
+    private Outcome commitWithMarker(Rpc rpc, Commit commit, Duration settleTimeout) {
         Pool pool = enter(rpc);
         CommitMarker marker = null;
         try {
             marker = take(rpc, pool);
-            return marker.commit(rpc, commit, settleTimeout);
+            boolean applied = marker.commit(rpc, commit, settleTimeout);
+            return new Outcome(applied, marker.revision());
         } finally {
             leave(pool, marker != null && marker.isUsable() ? marker : null);
         }

@@ -15,11 +15,13 @@ import org.jspecify.annotations.Nullable;
 /** The state that the transactions of one login share. Thread-safe. */
 public final class Transactions {
     final CommitMarkers markers;
-    final Backoffs backoffs = new Backoffs();
 
     /** After a conflict, transactions that write the same key take turns. Otherwise all but one would fail each time. */
-    final LoadingCache<ByteString, Turn> turns =
-            CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(Turn::new));
+    final LoadingCache<ByteString, ReentrantLock> turns =
+            CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(() -> new ReentrantLock(true)));
+
+    /** When the holder of any turn last committed. A holder can be waiting for another turn, so each waiter depends on all of them. */
+    volatile long progressNanos = System.nanoTime();
 
     /** A transaction that runs alone has lost to another client, so a turn would not help it. */
     final AtomicInteger running = new AtomicInteger();
@@ -28,14 +30,6 @@ public final class Transactions {
     // request.
     volatile long queueFullUntilNanos = System.nanoTime();
     volatile long storeFullUntilNanos = System.nanoTime();
-
-    /** The right to commit one key. */
-    static final class Turn {
-        final ReentrantLock lock = new ReentrantLock(true);
-
-        /** When a holder last finished its transaction, by {@link System#nanoTime}. */
-        volatile long progressNanos = System.nanoTime();
-    }
 
     public Transactions(Leases leases) {
         this.markers = new CommitMarkers(leases);

@@ -19,13 +19,13 @@ import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.keys.KvCalls;
-import io.metastore.embedded.internal.transactions.Transactions.Turn;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,11 @@ final class Transactor {
     /** The longest pause after a conflict, and the shortest timeout of a run, as a fraction of the client's timeout. */
     private static final int TIMEOUT_SLICES = 8;
 
+    /** How long a transaction that loses may keep its turns, as a fraction of the client's timeout. */
+    private static final int TURN_SLICES = 32;
+
     private static final int BACKOFF_GROWTH = 8;
+    private static final int MAX_BACKOFF_COMMITS = 256;
 
     /** Each refusal of a remote client costs the store a fence, so callers that retry at once would use up the consumers' space. */
     private static final Duration NO_SPACE_MEMORY = Duration.ofSeconds(1);
@@ -44,12 +48,19 @@ final class Transactor {
     private final Transactions shared;
     private final KvCalls caller;
     private final long timeoutNanos;
-    private final List<Turn> turns = new ArrayList<>();
+    private final List<ReentrantLock> turns = new ArrayList<>();
 
     /** The start of the first request that failed or met a conflict. The timeout counts from there. */
     private @Nullable Long troubleNanos;
 
-    private long backoffNanos;
+    /** When this transaction first got its turns. */
+    private @Nullable Long firstTurnNanos;
+
+    /** The limit of the last pause after a conflict, in durations of a commit. */
+    private long backoffCommits = 1;
+
+    /** How many writes the store applied between the reads of the last run and its commit. */
+    private long writesAhead;
 
     Transactor(Transactions shared, KvCalls caller) {
         this.shared = shared;
@@ -75,12 +86,14 @@ final class Transactor {
                     continue;
                 }
                 if (finish(attempt) && commit(kv, attempt)) {
-                    turns.forEach(turn -> turn.progressNanos = System.nanoTime());
+                    if (!turns.isEmpty()) {
+                        shared.progressNanos = System.nanoTime();
+                    }
                     return result;
                 }
             }
         } finally {
-            turns.forEach(turn -> turn.lock.unlock());
+            releaseTurns();
         }
     }
 
@@ -106,7 +119,7 @@ final class Transactor {
         if (turns.isEmpty() && !attempt.writtenKeys().isEmpty() && shared.running.get() > 1) {
             awaitTurns(attempt);
         } else {
-            backOff(attempt.writtenKeys(), System.nanoTime() - start);
+            backOff(System.nanoTime() - start);
         }
         return false;
     }
@@ -158,7 +171,9 @@ final class Transactor {
         Commit commit =
                 new Commit(attempt.request().build(), attempt.historyCheck(), attempt.revision(), attempt.addsJob);
         try {
-            return shared.markers.commit(kv.rpc(), commit, settleTimeout);
+            CommitMarkers.Outcome outcome = shared.markers.commit(kv.rpc(), commit, settleTimeout);
+            writesAhead = outcome.revision() - attempt.revision() - 1;
+            return outcome.applied();
         } catch (RejectedException rejected) {
             if (rejected.reason() != Reason.NO_SPACE) {
                 throw rejected;
@@ -210,17 +225,25 @@ final class Transactor {
         sleep(OUTAGE_PAUSE);
     }
 
-    /** Another client has won. The random pause starts at the duration of a commit, and grows with each conflict. */
-    private void backOff(List<ByteString> keys, long commitNanos) {
-        long longest = timeoutNanos / TIMEOUT_SLICES;
-        long grown = Math.min(Math.max(backoffNanos, commitNanos), longest / BACKOFF_GROWTH) * BACKOFF_GROWTH;
-        backoffNanos = Math.min(longest, Math.max(grown, shared.backoffs.remainingNanos(keys, System.nanoTime())));
-        sleep(Duration.ofNanos(
-                Math.min(ThreadLocalRandom.current().nextLong(backoffNanos + 1), Math.max(0, nanosLeft()))));
-        shared.backoffs.remember(keys, backoffNanos, System.nanoTime());
+    /**
+     * Another client has won. A client that keeps winning never pauses, so a long pause would only starve this one. It pays off only in a
+     * crowd, whose failed commits are writes too. So the random pause grows with each conflict, but only as far as the writes that were
+     * ahead of this commit, other than the winner's, suggest a crowd. Few of a crowd's clients are awake at once, hence the square.
+     */
+    private void backOff(long commitNanos) {
+        long rivals = Math.clamp(writesAhead - 1, 0, MAX_BACKOFF_COMMITS);
+        backoffCommits = Math.min(backoffCommits * BACKOFF_GROWTH, MAX_BACKOFF_COMMITS);
+        long commits = Math.clamp(4 * rivals * rivals, 1, backoffCommits);
+        long limit = Math.min(commits * commitNanos, timeoutNanos / TIMEOUT_SLICES);
+        sleep(Duration.ofNanos(Math.min(ThreadLocalRandom.current().nextLong(limit + 1), Math.max(0, nanosLeft()))));
     }
 
+    /** A transaction keeps its place through a few losses. After that it must not hold up the others, and queues again for each run. */
     private void sleep(Duration pause) {
+        if (firstTurnNanos != null
+                && System.nanoTime() - firstTurnNanos + pause.toNanos() > timeoutNanos / TURN_SLICES) {
+            releaseTurns();
+        }
         try {
             caller.rpc().runtime().sleep(pause);
         } catch (OutcomeUnknownException interrupted) {
@@ -242,29 +265,38 @@ final class Transactor {
     private boolean isAnyTurnTaken(Attempt attempt) {
         return attempt.writtenKeys().stream()
                 .map(shared.turns::getIfPresent)
-                .anyMatch(turn -> turn != null && turn.lock.isLocked());
+                .anyMatch(turn -> turn != null && (turn.isLocked() || turn.hasQueuedThreads()));
     }
 
-    /** Takes the turns in the order of their keys. The timeout starts again whenever a transaction ahead of this one commits. */
+    /**
+     * Takes the turns in the order of their keys. In the first wait, the timeout starts again whenever a holder commits. In later ones it
+     * runs on, or a transaction that keeps losing would never give up.
+     */
     private void awaitTurns(Attempt attempt) {
         try {
             for (ByteString key : attempt.writtenKeys()) {
-                Turn turn = shared.turns.getUnchecked(key);
+                ReentrantLock turn = shared.turns.getUnchecked(key);
                 boolean taken;
                 do {
-                    taken = turn.lock.tryLock(nanosLeft(), TimeUnit.NANOSECONDS);
+                    taken = turn.tryLock(nanosLeft(), TimeUnit.NANOSECONDS);
                     if (taken) {
                         turns.add(turn);
                     }
-                    long progress = turn.progressNanos;
-                    if (progress - requireNonNull(troubleNanos) > 0) {
+                    long progress = shared.progressNanos;
+                    if (firstTurnNanos == null && progress - requireNonNull(troubleNanos) > 0) {
                         troubleNanos = progress;
                     }
                     requireTime(progress, conflicts());
                 } while (!taken);
             }
+            firstTurnNanos = requireNonNullElse(firstTurnNanos, System.nanoTime());
         } catch (InterruptedException interrupted) {
             throw Errors.withoutEffect(Futures.interrupted(interrupted));
         }
+    }
+
+    private void releaseTurns() {
+        turns.forEach(ReentrantLock::unlock);
+        turns.clear();
     }
 }

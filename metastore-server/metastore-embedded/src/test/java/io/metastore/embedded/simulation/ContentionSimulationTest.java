@@ -1,0 +1,221 @@
+package io.metastore.embedded.simulation;
+
+import static io.metastore.embedded.Checks.assertRejected;
+import static io.metastore.embedded.Checks.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.api.Reserved;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.embedded.Checks;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.MetaStoreException;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Transaction;
+import io.metastore.embedded.internal.calls.ClientRuntime;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Searches for a history in which contending transactions make no progress, or cost too much, once the faults have stopped. The seed
+ * chooses the faults, the latencies and the keys, and the threads their order. Options: {@code -Dseed} and {@code -Dcontention.seeds}.
+ */
+@Tag("long")
+@Timeout(value = 2, unit = TimeUnit.MINUTES)
+class ContentionSimulationTest {
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
+
+    private final SimulatedStore store = new SimulatedStore();
+    private final ClientRuntime runtime = new ClientRuntime();
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final AtomicInteger writes = new AtomicInteger();
+
+    /** The mean time that a write takes to reach the store. */
+    private volatile Duration writeLatency = Duration.ofMillis(1);
+
+    private interface Caller {
+        void run(int index) throws Exception;
+    }
+
+    static LongStream seeds() {
+        long first = Long.getLong("seed", 7);
+        return LongStream.range(first, first + Integer.getInteger("contention.seeds", 1));
+    }
+
+    @AfterEach
+    void close() {
+        threads.shutdownNow();
+        runtime.close();
+        store.close();
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void noCallIsOvertakenWithoutBound(long seed) throws Exception {
+        List<MetaStoreClient> clients = clientsAfterFaults(seed, 3);
+        int callers = 2 * clients.size();
+        AtomicInteger commits = new AtomicInteger();
+        AtomicInteger mostOvertaken = new AtomicInteger();
+
+        inParallel(callers, caller -> {
+            while (commits.get() < 1000) {
+                int before = commits.get();
+                clients.get(caller % clients.size()).transact(tx -> add(tx, "hot", 1));
+                mostOvertaken.accumulateAndGet(commits.getAndIncrement() - before, Math::max);
+            }
+        });
+
+        System.out.println("seed " + seed + ", most overtaken " + mostOvertaken);
+        assertThat(mostOvertaken).hasValueLessThan(40 * callers);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void crowdOnOneKeyNeedsFewWritesPerCommit(long seed) throws Exception {
+        List<MetaStoreClient> clients = clientsAfterFaults(seed, 60);
+        int commits = 300;
+        AtomicInteger left = new AtomicInteger(commits);
+        writes.set(0);
+
+        inParallel(clients.size(), caller -> {
+            while (left.getAndDecrement() > 0) {
+                clients.get(caller).transact(tx -> add(tx, "hot", 1));
+            }
+        });
+
+        System.out.println("seed " + seed + ", writes " + writes);
+        assertThat(writes).hasValueLessThan(7 * commits);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void transactionThatKeepsLosingFailsAlone(long seed) throws Exception {
+        List<MetaStoreClient> clients = clientsAfterFaults(seed, 2);
+        MetaStoreClient client = clients.getFirst();
+        AtomicInteger losses = new AtomicInteger();
+        AtomicInteger mostLossesInOneCall = new AtomicInteger();
+
+        Future<?> loser = threads.submit(() -> assertRejected(
+                Reason.UNAVAILABLE, () -> client.withTimeout(SHORT_TIMEOUT).transact(tx -> {
+                    add(tx, "shared", tx.getLong("rate"));
+                    Checks.elsewhere(() -> clients.getLast().transact(rival -> add(rival, "rate", 1)));
+                    return losses.incrementAndGet();
+                })));
+        inParallel(3, caller -> {
+            while (!loser.isDone()) {
+                int before = losses.get();
+                client.transact(tx -> add(tx, "shared", 1));
+                mostLossesInOneCall.accumulateAndGet(losses.get() - before, Math::max);
+            }
+        });
+
+        loser.get();
+        System.out.println("seed " + seed + ", losses " + losses + ", in one call " + mostLossesInOneCall);
+        assertThat(mostLossesInOneCall).hasValueLessThan(losses.get() / 2);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void backlogThatOutlastsTheTimeoutIsWorkedOff(long seed) throws Exception {
+        MetaStoreClient client = clientsAfterFaults(seed, 1).getFirst().withTimeout(SHORT_TIMEOUT);
+        int accounts = 8;
+        Random random = new Random(seed);
+        writeLatency = Duration.ofMillis(40);
+
+        inParallel(200, caller -> {
+            int from = random.nextInt(accounts);
+            int to = (from + random.nextInt(1, accounts)) % accounts;
+            client.transact(tx -> add(tx, "account" + from, -1) + add(tx, "account" + to, 1));
+        });
+
+        assertThat(client.<Long>transact(tx -> IntStream.range(0, accounts)
+                        .mapToLong(account -> tx.getLong("account" + account))
+                        .sum()))
+                .isZero();
+    }
+
+    /** For a user with few permissions, the creation of a marker checks all earlier ones. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void burstCreatesALimitedNumberOfMarkers(long seed) throws Exception {
+        MetaStoreClient client = clientsAfterFaults(seed, 1).getFirst();
+        writeLatency = Duration.ofMillis(200);
+
+        inParallel(1000, caller -> client.transact(tx -> add(tx, "key" + caller, 1)));
+
+        // The faults may have left a few.
+        assertThat(store.all().stream().filter(entry -> Reserved.isMarker(entry.getKey())))
+                .hasSizeBetween(1, 520);
+    }
+
+    /** Returns clients whose calls have met faults, and have all ended since. */
+    private List<MetaStoreClient> clientsAfterFaults(long seed, int count) throws Exception {
+        Random random = new Random(seed);
+        FaultyNetwork network = new FaultyNetwork(random, 20, (method, request) -> handle(request, random), () -> {});
+        List<MetaStoreClient> clients = Stream.generate(() -> network.connect(runtime, null))
+                .limit(count)
+                .toList();
+        inParallel(count, caller -> {
+            if (commits(clients.get(caller), "faulty")) {
+                network.heal();
+            }
+        });
+        network.heal();
+        inParallel(count, caller -> await(() -> commits(clients.get(caller), "healed" + caller)));
+        return clients;
+    }
+
+    private static boolean commits(MetaStoreClient client, String key) {
+        try {
+            return client.transact(tx -> add(tx, key, 1)) > 0;
+        } catch (MetaStoreException injected) {
+            return false;
+        }
+    }
+
+    private Object handle(Object request, Random random) {
+        if (request instanceof TxnRequest) {
+            writes.incrementAndGet();
+            travel(writeLatency, random);
+        }
+        Object response = store.handle(request);
+        travel(Duration.ofMillis(1), random);
+        return response;
+    }
+
+    private static void travel(Duration mean, Random random) {
+        Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(random.nextLong(2 * mean.toNanos())));
+    }
+
+    private static long add(Transaction tx, String key, long delta) {
+        long sum = tx.getLong(key) + delta;
+        tx.put(key, sum);
+        return sum;
+    }
+
+    /** Fails if a caller throws. */
+    private void inParallel(int callers, Caller caller) throws Exception {
+        for (Future<?> call : IntStream.range(0, callers)
+                .mapToObj(index -> threads.submit(() -> {
+ caller.run(index);
+ return index;
+}))
+                .toList()) {
+            call.get();
+        }
+    }
+}

@@ -56,10 +56,12 @@ final class Claims {
     private volatile @Nullable Lease lease;
     private volatile boolean stopped;
 
-    // Confined to the consumer's thread.
-    private int maxJobs = MAX_JOBS;
+    /** The most jobs that one request names. */
+    private volatile int maxJobs = MAX_JOBS;
 
-    /** Follows the number of consumers that claim at the same moment. */
+    private volatile boolean deletingStates;
+
+    /** Follows the number of consumers that claim at the same moment. Confined to the consumer's thread. */
     private int alternatives = 1;
 
     Claims(MetaStoreClient client, QueueKeys keys, QueueView view, Duration ttl, LongAdder failures) {
@@ -162,23 +164,42 @@ final class Claims {
         return running.size();
     }
 
-    void cleanUp() {
-        List<Runnable> steps = new ArrayList<>();
-        view.takeLeftovers(
-                job -> steps.add(() -> undo(job, requireNonNull(lease))), job -> steps.add(() -> deleteState(job)));
-        steps.forEach(Runnable::run);
+    /**
+     * Returns the claims that no worker has received, and deletes states whose job is gone. All consumers see those states, so each
+     * deletes one batch at a time, and its watch meanwhile reports what the others have deleted.
+     *
+     * @param onProgress asks for the next call
+     */
+    void cleanUp(Runnable onProgress) {
+        view.takeUnreceived().forEach(job -> undo(job, requireNonNull(lease)));
+        List<Job> orphans = deletingStates ? List.of() : view.takeOrphans(maxJobs);
+        if (orphans.isEmpty()) {
+            return;
+        }
+        deletingStates = true;
+        var _ = calls.commitFirst(List.of(deleteStates(orphans))).whenComplete((choice, failure) -> {
+            if (failure == null && choice.isPresent()) {
+                deletingStates = false;
+                onProgress.run();
+                return;
+            }
+            if (failure != null && Errors.is(failure, Reason.INVALID_REQUEST) && orphans.size() > 1) {
+                maxJobs = orphans.size() / 2;
+            }
+            orphans.forEach(orphan -> view.checkAgain(orphan.id()));
+            threads.executeAfter(RETRY_PAUSE, () -> deletingStates = false);
+        });
     }
 
-    private void deleteState(Job orphan) {
-        String key = keys.state(orphan.id());
-        var _ = calls.commitFirst(List.of(Txn.when(
-                                Condition.modifiedAt(key, orphan.stateRevision()),
-                                Condition.absent(keys.job(orphan.id())))
-                        .then(Op.delete(key))))
-                .exceptionally(failure -> {
-                    view.checkAgain(orphan.id());
-                    return Optional.empty();
-                });
+    private Txn deleteStates(List<Job> orphans) {
+        List<Condition> stillOrphans = new ArrayList<>();
+        List<Op> deletions = new ArrayList<>();
+        for (Job orphan : orphans) {
+            stillOrphans.add(Condition.modifiedAt(keys.state(orphan.id()), orphan.stateRevision()));
+            stillOrphans.add(Condition.absent(keys.job(orphan.id())));
+            deletions.add(Op.delete(keys.state(orphan.id())));
+        }
+        return new Txn(stillOrphans, deletions, List.of());
     }
 
     void onCompleted(Claim claim) {

@@ -28,12 +28,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Claims jobs for the workers of one process. A consumer that finds no job, or loses one to another consumer, waits for a lock,
  * and only its holder claims. So a new job causes one request, however many processes are idle.
  */
 final class QueueConsumer extends Recipe {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueConsumer.class);
+
     /** Bounds how late a delayed job is after the clock has changed. */
     private static final long MAX_SLEEP_MILLIS = 1000;
 
@@ -42,6 +46,7 @@ final class QueueConsumer extends Recipe {
     /** How long a poll outlasts its wait while the consumer loads the queue or claims a job. */
     private static final Duration POLL_GRACE = Duration.ofSeconds(5);
 
+    private static final long TRANSIENT_PAUSE_MILLIS = 100;
     private static final Duration POLL_STEP = Duration.ofMillis(10);
     private static final Set<Reason> TRANSIENT = Set.of(Reason.UNAVAILABLE, Reason.COMPACTED, Reason.LEASE_NOT_FOUND);
 
@@ -55,6 +60,9 @@ final class QueueConsumer extends Recipe {
     private volatile boolean claiming;
     private volatile boolean stopped;
     private volatile RejectedException lastFailure = closedError();
+
+    /** Confined to the consumer's thread. */
+    private boolean lastClaimFailed;
 
     QueueConsumer(MetaStoreClient client, QueueKeys keys, Duration ttl, LongAdder failures) {
         super(client, keys.prefix());
@@ -153,13 +161,18 @@ final class QueueConsumer extends Recipe {
                 }
             }
         } catch (RuntimeException | Error failure) {
-            lastFailure = failure instanceof MetaStoreException known
-                    ? Errors.withoutEffect(known)
-                    : new RejectedException(Reason.OTHER, "the queue's consumer has failed: " + failure);
-            if (failure instanceof RejectedException rejected && !TRANSIENT.contains(rejected.reason())) {
-                failWorkers(rejected);
-            }
+            report(failure);
             throw failure;
+        }
+    }
+
+    /** The waiting workers outlast an outage, but not a rejection that would be repeated. */
+    private void report(Throwable failure) {
+        lastFailure = failure instanceof MetaStoreException known
+                ? Errors.withoutEffect(known)
+                : new RejectedException(Reason.OTHER, "the queue's consumer has failed: " + failure);
+        if (failure instanceof RejectedException rejected && !TRANSIENT.contains(rejected.reason())) {
+            failWorkers(rejected);
         }
     }
 
@@ -170,7 +183,7 @@ final class QueueConsumer extends Recipe {
 
     /** Returns false if there is nothing to do until the queue or the waiting workers change, or some time has passed. */
     private boolean dispatch() {
-        claims.cleanUp();
+        claims.cleanUp(this::wake);
         int ready = view.readyCount();
         if (workers.isEmpty()) {
             // An idle holder stays, so that a loop of polls writes nothing.
@@ -179,10 +192,15 @@ final class QueueConsumer extends Recipe {
             }
             return false;
         }
-        if (ready > 0 && mayClaim(ready) && claim()) {
-            if (workers.isEmpty()) {
-                yieldTurn();
+        try {
+            if (ready > 0 && mayClaim(ready) && claim()) {
+                if (workers.isEmpty()) {
+                    yieldTurn();
+                }
+                return true;
             }
+        } catch (MetaStoreException failure) {
+            pauseAfter(failure);
             return true;
         }
         if (turn == null) {
@@ -191,6 +209,19 @@ final class QueueConsumer extends Recipe {
             var _ = joined.whenComplete((lock, failure) -> wake());
         }
         return false;
+    }
+
+    /** A failed claim leaves the watch intact, so the view needs no new listing. If the claim was applied, the watch reports it as a leftover. */
+    private void pauseAfter(MetaStoreException failure) {
+        if (failure.reason() == Reason.CLOSED || failure.reason() == Reason.UNAUTHENTICATED) {
+            throw failure;
+        }
+        report(failure);
+        if (!lastClaimFailed) {
+            LOG.warn("cannot claim a job queue={} error={}", keys.prefix(), failure.getMessage());
+        }
+        lastClaimFailed = true;
+        pause(TRANSIENT.contains(failure.reason()) ? TRANSIENT_PAUSE_MILLIS : MAX_SLEEP_MILLIS);
     }
 
     /** Until the next delayed job is due, or the holder's grace has passed. */
@@ -235,6 +266,7 @@ final class QueueConsumer extends Recipe {
         claiming = true;
         try {
             List<Claim> won = claims.claim(workers.size(), this);
+            lastClaimFailed = false;
             won.forEach(this::handOver);
             return !won.isEmpty();
         } finally {

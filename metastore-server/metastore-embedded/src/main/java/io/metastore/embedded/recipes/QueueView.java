@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -32,7 +34,10 @@ final class QueueView {
     private static final class Slot {
         final String id;
         long jobRevision;
-        long seenMillis;
+
+        /** When this consumer first saw the job, or the end of its initial delay if that is later. The store records no times. */
+        long dueMillis;
+
         long stateRevision;
         JobState storedState = JobState.NEW;
         long claimRevision;
@@ -49,6 +54,16 @@ final class QueueView {
 
         JobState state() {
             return stateRevision >= jobRevision ? storedState : JobState.NEW;
+        }
+
+        /** Only a job's first state has its initial delay. Any later change, such as a claim, shows that the job was due by then. */
+        void setState(long written, JobState stored) {
+            boolean isFirst = stateRevision < jobRevision || stateRevision == written;
+            stateRevision = written;
+            storedState = stored;
+            dueMillis = isFirst && state().attempts() == 0
+                    ? Math.max(dueMillis, state().notBeforeMillis())
+                    : Math.min(dueMillis, System.currentTimeMillis());
         }
 
         /** A job goes to the end whenever it is added again, claimed or returned. */
@@ -73,8 +88,11 @@ final class QueueView {
 
     private final Set<String> deadLetters = new HashSet<>();
 
-    /** The IDs that may have a claim that no worker has received, or a state without a job. */
-    private final Set<String> unchecked = new HashSet<>();
+    /** The IDs that may have a claim that no worker has received. */
+    private final Set<String> unreceived = new HashSet<>();
+
+    /** The IDs that have a state without a job, and that no request is deleting. */
+    private final SequencedSet<String> orphans = new LinkedHashSet<>();
 
     private long revision;
     private long leaseId;
@@ -97,10 +115,13 @@ final class QueueView {
         delayed.clear();
         idleConsumers.clear();
         deadLetters.clear();
+        orphans.clear();
         listing.forEach(entry -> apply(entry.key(), entry));
         slots.forEach((id, slot) -> {
             Slot known = before.getOrDefault(id, slot);
-            slot.seenMillis = known.jobRevision == slot.jobRevision ? known.seenMillis : slot.seenMillis;
+            if (known.jobRevision == slot.jobRevision) {
+                slot.dueMillis = Math.min(known.dueMillis, slot.dueMillis);
+            }
         });
         revision = listedRevision;
         ambiguous = false;
@@ -123,7 +144,7 @@ final class QueueView {
         if (key.startsWith(keys.job(""))) {
             update(key.substring(keys.job("").length()), slot -> {
                 slot.jobRevision = written;
-                slot.seenMillis = System.currentTimeMillis();
+                slot.dueMillis = System.currentTimeMillis();
             });
         } else if (key.startsWith(keys.claim(""))) {
             update(key.substring(keys.claim("").length()), slot -> {
@@ -131,12 +152,8 @@ final class QueueView {
                 slot.claimLease = entry == null ? 0 : entry.leaseId();
             });
         } else if (key.startsWith(keys.state(""))) {
-            update(key.substring(keys.state("").length()), slot -> {
-                slot.stateRevision = written;
-                slot.storedState = entry == null
-                        ? JobState.NEW
-                        : JobState.parse(entry.value()).withRetryLimited();
-            });
+            JobState stored = entry == null ? JobState.NEW : JobState.parse(entry.value()).withRetryLimited();
+            update(key.substring(keys.state("").length()), slot -> slot.setState(written, stored));
         } else if (key.startsWith(keys.line() + "/")) {
             String suffix = key.substring(keys.line().length() + 1);
             var _ = entry == null || !LockQueue.isWaiter(suffix, entry.leaseId())
@@ -170,9 +187,11 @@ final class QueueView {
         change.accept(slot);
         if (slot.jobRevision == 0 && slot.stateRevision == 0 && slot.claimRevision == 0) {
             slots.remove(id);
-        } else if (isUnreceived(slot) || isOrphan(slot)) {
-            unchecked.add(id);
         }
+        if (isUnreceived(slot)) {
+            unreceived.add(id);
+        }
+        var _ = isOrphan(slot) ? orphans.add(id) : orphans.remove(id);
         if (slot.jobRevision != 0 && slot.claimLease == 0) {
             if (slot.state().notBeforeMillis() > System.currentTimeMillis()) {
                 delayed.add(slot);
@@ -208,24 +227,34 @@ final class QueueView {
     }
 
     /**
-     * Passes on the claims of this consumer that no worker has received, because a response was lost or a proxy has repeated the
-     * request, and the states whose job another client has deleted. Call it only between claims.
+     * Returns the claims of this consumer that no worker has received, because a response was lost or a proxy has repeated the
+     * request. Returns each once. Call it only between claims.
      */
-    synchronized void takeLeftovers(Consumer<Job> unreceived, Consumer<Job> orphaned) {
-        for (String id : unchecked) {
-            Slot slot = slots.get(id);
-            if (slot != null && isUnreceived(slot)) {
-                unreceived.accept(slot.job());
-            } else if (slot != null && isOrphan(slot)) {
-                orphaned.accept(slot.job());
-            }
-        }
-        unchecked.clear();
+    synchronized List<Job> takeUnreceived() {
+        List<Job> taken = unreceived.stream()
+                .map(slots::get)
+                .filter(slot -> slot != null && isUnreceived(slot))
+                .map(Slot::job)
+                .toList();
+        unreceived.clear();
+        return taken;
     }
 
-    /** Makes the next {@link #takeLeftovers} look at this ID again. */
+    /** Returns states whose job another client has deleted. Returns each once. */
+    synchronized List<Job> takeOrphans(int limit) {
+        List<Job> taken = new ArrayList<>();
+        while (taken.size() < limit && !orphans.isEmpty()) {
+            taken.add(requireNonNull(slots.get(orphans.removeFirst())).job());
+        }
+        return taken;
+    }
+
+    /** Makes {@link #takeOrphans} return this ID again, if it still has a state without a job. */
     synchronized void checkAgain(String id) {
-        unchecked.add(id);
+        Slot slot = slots.get(id);
+        if (slot != null && isOrphan(slot)) {
+            orphans.add(id);
+        }
     }
 
     /** Counts the free jobs that are due. */
@@ -272,15 +301,13 @@ final class QueueView {
         return slots.values().stream().filter(slot -> slot.jobRevision != 0).count();
     }
 
-    /** The store records no times, so an age counts from when this consumer saw the job, or from the end of its initial delay. */
+    /** Returns for how long the oldest job has been due. */
     synchronized long oldestAgeMillis() {
         long now = System.currentTimeMillis();
         return now
                 - slots.values().stream()
                         .filter(slot -> slot.jobRevision != 0)
-                        .mapToLong(slot -> Math.max(
-                                slot.seenMillis,
-                                slot.state().attempts() == 0 ? slot.state().notBeforeMillis() : 0))
+                        .mapToLong(slot -> slot.dueMillis)
                         .reduce(now, Math::min);
     }
 }

@@ -112,6 +112,10 @@ final class FaultyNetwork {
         while (deliverDelayedCopy()) {}
     }
 
+    void resumeFaults() {
+        healed = false;
+    }
+
     void disconnect() {
         disconnected = true;
     }

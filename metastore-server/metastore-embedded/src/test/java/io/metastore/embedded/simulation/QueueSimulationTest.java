@@ -3,8 +3,10 @@ package io.metastore.embedded.simulation;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Grpc;
@@ -41,6 +43,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -59,12 +63,28 @@ class QueueSimulationTest {
     private static final int ATTEMPTS = 3;
     private static final int MAX_REQUEST_BYTES = 16_384;
 
-    /** A job with this padding fits into one request with a short error, but not with its handler's. */
-    private static final String PADDING = " ".repeat(MAX_REQUEST_BYTES - 1000);
+    private static final int BACKLOG = 2000;
+
+    /** With this padding, a job is about the largest that the queue accepts. */
+    private static final String PADDING = " ".repeat(MAX_REQUEST_BYTES - 5200);
+
+    private interface History {
+        void run(long seed, MetaStoreClient store, Channel channel) throws Exception;
+    }
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void everyJobIsCompletedOnceOrIsADeadLetter() throws Exception {
+        forEachSeed(QueueSimulationTest::checkOutcomes);
+    }
+
+    @Test
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void costOfAJobDoesNotGrowWithTheBacklog() throws Exception {
+        forEachSeed(QueueSimulationTest::checkCosts);
+    }
+
+    private static void forEachSeed(History history) throws Exception {
         URI url = Ports.freeUrl();
         ManagedChannel channel = Grpc.newChannelBuilder(url.getAuthority(), InsecureChannelCredentials.create())
                 .build();
@@ -76,10 +96,13 @@ class QueueSimulationTest {
             long first = Long.getLong("seed", 7);
             System.out.println("first seed " + first);
             List<Future<Boolean>> histories = LongStream.range(first, first + Integer.getInteger("queue.seeds", 4))
-                    .mapToObj(seed -> threads.submit(() -> run(seed, store.client(), channel)))
+                    .mapToObj(seed -> threads.submit(() -> {
+                        history.run(seed, store.client(), channel);
+                        return true;
+                    }))
                     .toList();
-            for (Future<Boolean> history : histories) {
-                history.get();
+            for (Future<Boolean> finished : histories) {
+                finished.get();
             }
         } finally {
             threads.shutdownNow();
@@ -87,7 +110,7 @@ class QueueSimulationTest {
         }
     }
 
-    private static boolean run(long seed, MetaStoreClient store, Channel channel) throws Exception {
+    private static void checkOutcomes(long seed, MetaStoreClient store, Channel channel) throws Exception {
         Random random = new Random(seed);
         String namespace = seed + "/";
         MetaStoreClient direct = store.withNamespace(namespace);
@@ -147,7 +170,57 @@ class QueueSimulationTest {
             assertThat(direct.count(Query.prefix("q/dead/errors/")))
                     .as("seed %d", seed)
                     .isEqualTo(finished.size() - completed.size());
-            return true;
+        }
+    }
+
+    /** Jobs pass a backlog of delayed ones while requests fail. An operator then deletes that backlog. */
+    private static void checkCosts(long seed, MetaStoreClient store, Channel channel) throws Exception {
+        String namespace = seed + "/";
+        MetaStoreClient direct = store.withNamespace(namespace);
+        AtomicLong requests = new AtomicLong();
+        AtomicLong bytes = new AtomicLong();
+        FaultyNetwork network = new FaultyNetwork(
+                new Random(seed),
+                20,
+                (method, request) -> {
+                    requests.incrementAndGet();
+                    MessageLite response = (MessageLite) call(channel, method, request);
+                    bytes.addAndGet(((MessageLite) request).getSerializedSize() + response.getSerializedSize());
+                    return response;
+                },
+                () -> {});
+        network.heal();
+        WorkQueue producer = WorkQueue.on(direct, "q/");
+        for (List<Integer> ids : Lists.partition(IntStream.range(0, BACKLOG).boxed().toList(), 50)) {
+            direct.transact(tx -> ids.stream().allMatch(id -> producer.add(tx, "later" + id, "", Duration.ofDays(1))));
+        }
+        try (ClientRuntime runtime = new ClientRuntime()) {
+            List<WorkQueue> queues = Stream.generate(() ->
+                            WorkQueue.on(network.connect(runtime, channel).withNamespace(namespace), "q/"))
+                    .limit(CLIENTS)
+                    .toList();
+            queues.forEach(queue -> queue.consume(2, job -> {}));
+            await(() -> direct.count(Query.prefix("q/idle/")) == CLIENTS);
+            requests.set(0);
+            bytes.set(0);
+
+            network.resumeFaults();
+            for (int job = 0; job < JOBS; job++) {
+                producer.add("now");
+                Thread.sleep(20);
+            }
+            network.heal();
+            await(() -> producer.size() == BACKLOG);
+            System.out.println("seed " + seed + ", requests " + requests + ", bytes " + bytes);
+            assertThat(requests).as("seed %d", seed).hasValueLessThan(20 * JOBS);
+            assertThat(bytes).as("seed %d", seed).hasValueLessThan(5000 * JOBS);
+
+            requests.set(0);
+            direct.deletePrefix("q/jobs/");
+            await(() -> direct.count(Query.prefix("q/state/")) == 0);
+            System.out.println("seed " + seed + ", requests after the deletion " + requests);
+            assertThat(requests).as("seed %d", seed).hasValueLessThan(BACKLOG / 5);
+            queues.forEach(WorkQueue::close);
         }
     }
 

@@ -50,7 +50,9 @@ class ReleasedDataTest {
         "c54203ad, ROCKSDB",
         "c54203ad, MEMORY",
         "29b517be, ROCKSDB",
-        "29b517be, MEMORY"
+        "29b517be, MEMORY",
+        "7962b72e, ROCKSDB",
+        "7962b72e, MEMORY"
     })
     void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
         unpack(sample, directory);
@@ -82,7 +84,9 @@ class ReleasedDataTest {
         "c54203ad, ROCKSDB",
         "c54203ad, MEMORY",
         "29b517be, ROCKSDB",
-        "29b517be, MEMORY"
+        "29b517be, MEMORY",
+        "7962b72e, ROCKSDB",
+        "7962b72e, MEMORY"
     })
     void standbyOpensWithAllItsDataAndStaysReadOnly(String sample, StorageEngine engine) throws Exception {
         unpack(sample, directory);
@@ -108,7 +112,8 @@ class ReleasedDataTest {
         "3f7b0b58, 3f7b0b58-backup, ROCKSDB",
         "b9518803, b9518803-backup, ROCKSDB",
         "c54203ad, c54203ad-backup, ROCKSDB",
-        "29b517be, 29b517be-backup, ROCKSDB"
+        "29b517be, 29b517be-backup, ROCKSDB",
+        "7962b72e, 7962b72e-backup, ROCKSDB"
     })
     void backupVerifiesAndRestores(String sample, String restored, StorageEngine engine) throws Exception {
         unpack(sample, directory);

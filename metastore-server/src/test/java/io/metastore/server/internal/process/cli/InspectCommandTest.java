@@ -146,7 +146,8 @@ class InspectCommandTest {
         "3f7b0b58, b311dff8476c262f",
         "b9518803, cc55beb3fe2c7a6b",
         "c54203ad, 23229dc60a3d56bd",
-        "29b517be, 2fd04ceede4bd5ab"
+        "29b517be, 2fd04ceede4bd5ab",
+        "7962b72e, 1595f409ca81584d"
     })
     void readsTheDirectoriesOfEarlierReleases(String sample, String history) throws Exception {
         unpack(sample);

@@ -19,10 +19,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Keys are flag names, except inside the blocks {@code client-transport-security}, {@code peer-transport-security},
  * {@code socket-options} and {@code discovery-config}. As in etcd, a number in place of a string is an error. Templates
- * quote every value, so a quoted number or boolean is read as if it were unquoted. Durations are integer nanoseconds or strings such as {@code 10m}, and sizes may have a unit.
+ * quote every value, so a quoted number or boolean is read as if it were unquoted. Durations are strings such as
+ * {@code 10m}, or integer nanoseconds for etcd's keys. Sizes may have a unit.
  *
  * <p>An unknown key only logs a warning, because etcd ignores it and its own sample file has such keys. An unknown key
- * in a security block, or a security flag outside its block, is rejected: ignoring it would weaken security.
+ * in a security block, or a security flag outside its block, is rejected: ignoring it would weaken security. {@link
+ * DroppedSettings} rejects more.
  */
 final class ConfigFile {
     /** Security settings that etcd reads from a block only. */
@@ -107,7 +109,8 @@ final class ConfigFile {
      */
     static Settings read(Path file) throws ConfigException {
         ConfigFile reader = new ConfigFile();
-        List<@Nullable Object> documents = YamlFile.read(file);
+        List<@Nullable Object> documents = YamlFile.read(
+                file, repeated -> DroppedSettings.inRepeated(repeated).ifPresent(reader.problems::add));
         documents.stream().limit(1).forEach(reader::takeAll);
         documents.stream().skip(1).forEach(reader::skipDocument);
         if (!reader.problems.isEmpty()) {
@@ -124,6 +127,7 @@ final class ConfigFile {
                 && keys.keySet().stream().anyMatch(key -> nameIn(key).endsWith("-transport-security"))) {
             problems.add("only the first YAML document is read, but a later one has security settings; remove the ---");
         } else if (document != null) {
+            problems.addAll(DroppedSettings.inIgnored("", document));
             settings.warn("ignoring a YAML document after the first in the configuration file");
         }
     }
@@ -195,6 +199,7 @@ final class ConfigFile {
         Optional<FlagKind> kind = Settings.kindOf(key);
         if (kind.isEmpty()
                 || flag.filter(known -> known.group() == FlagGroup.START).isPresent()) {
+            problems.addAll(DroppedSettings.inIgnored(key, value));
             settings.warn("unrecognized key in the configuration file: " + key);
             return;
         }
@@ -229,12 +234,15 @@ final class ConfigFile {
                 asText(key, flag.kind(), setting, flag.kind() == FlagKind.LIST)
                         .ifPresent(text -> settings.put(flag, text));
             } else if (!strict) {
+                problems.addAll(DroppedSettings.inIgnored(nameIn(name), setting));
                 settings.warn("unrecognized key in the configuration file: " + key);
             } else if (!isOff(setting)
                     && !OLD_KEYS.containsKey(nameIn(key))
                     && !nameIn(key).equals(ALWAYS_SKIPPED)) {
                 problems.add("%s: unknown key; valid keys are %s"
                         .formatted(key, keys.keySet().stream().sorted().collect(Collectors.joining(", "))));
+            } else if (isOff(setting)) {
+                problems.addAll(DroppedSettings.inIgnored(nameIn(name), setting));
             }
         });
         entries.forEach((name, setting) -> takeOldKey(block + "." + nameIn(name), setting));
@@ -252,7 +260,7 @@ final class ConfigFile {
         settings.warn("%s is deprecated; using --%s=%s".formatted(key, flag.flagName(), settings.valueOf(flag)));
     }
 
-    private static boolean isOff(@Nullable Object value) {
+    static boolean isOff(@Nullable Object value) {
         return value == null
                 || value.equals("")
                 || value.equals(List.of())
@@ -303,11 +311,12 @@ final class ConfigFile {
     private Optional<String> durationAsText(String key, Object value) {
         Optional<BigInteger> nanos = wholeNumber(value);
         if (nanos.isPresent()) {
+            if (nanos.get().signum() != 0 && Flag.named(key).filter(Flag::isOwn).isPresent()) {
+                return mismatch(key, "a duration with a unit, such as 30s, 1h30m or 7d", value);
+            }
             return Optional.of(nanos.get() + "ns");
         }
-        return value instanceof String text
-                ? Optional.of(text)
-                : mismatch(key, FlagKind.EXPECTED_DURATION + ", or integer nanoseconds", value);
+        return value instanceof String text ? Optional.of(text) : mismatch(key, FlagKind.EXPECTED_DURATION, value);
     }
 
     private Optional<String> listAsText(String key, Object value) {

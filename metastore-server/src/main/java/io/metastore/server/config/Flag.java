@@ -39,7 +39,7 @@ public enum Flag {
             TEXT,
             "config-file",
             "",
-            "Path to a YAML or JSON configuration file. Other flags and environment variables are then ignored, with a warning."),
+            "Path to a YAML or JSON configuration file. Other flags and variables are then ignored with a warning. MetaStore's own, and those for security, stop the start instead."),
     VERSION(START, BOOL, "version", "false", "Print the version and exit."),
     PRINT_CONFIG(START, BOOL, "print-config", "false", "Print the effective configuration and exit."),
 
@@ -697,6 +697,18 @@ public enum Flag {
 
     public FlagGroup group() {
         return group;
+    }
+
+    /** Whether etcd lacks this flag. No etcd setup has it, so a start can be refused wherever it would be ignored. */
+    boolean isOwn() {
+        return group == METASTORE;
+    }
+
+    /** Whether etcd lacks this flag, or this value of it. */
+    boolean isOwn(String value) {
+        return isOwn()
+                || (this == INITIAL_CLUSTER_STATE && value.equals("auto"))
+                || (this == AUTO_COMPACTION_MODE && value.equals("quota"));
     }
 
     public FlagKind kind() {

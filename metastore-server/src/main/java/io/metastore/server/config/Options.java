@@ -83,7 +83,7 @@ public final class Options {
     /**
      * An operator who adds --force-new-cluster to a service's command line must learn that it has no effect.
      *
-     * @throws ConfigException if the ignored flag is a security setting that the file lacks
+     * @throws ConfigException if etcd lacks the ignored flag, or it is a security setting that the file lacks
      */
     private static void reportOverridden(
             Settings commandLine, Map<String, String> environment, Settings read, Path file) throws ConfigException {
@@ -94,13 +94,14 @@ public final class Options {
             if (flag != Flag.CONFIG_FILE
                     && !NO_SETTINGS.contains(flag.environmentName())
                     && !value.isEmpty()
-                    && !value.equals(read.valueOf(flag))) {
+                    && !meanTheSame(flag, value, read.valueOf(flag))) {
                 // The value is not logged, because it can be a secret.
                 String ignored = "%s is ignored because a configuration file is used: set it in %s"
                         .formatted(byFlag ? "--" + flag.flagName() : flag.environmentName(), file);
-                if (SecurityFlags.contains(flag)
+                boolean weakens = SecurityFlags.contains(flag)
                         && differsFromDefault(flag, value)
-                        && !differsFromDefault(flag, read.valueOf(flag))) {
+                        && !differsFromDefault(flag, read.valueOf(flag));
+                if (weakens || flag.isOwn(value)) {
                     problems.add(ignored);
                 } else {
                     read.warn(ignored);
@@ -216,13 +217,16 @@ public final class Options {
     }
 
     private static boolean differsFromDefault(Flag flag, String value) {
-        if (flag.kind() == FlagKind.BOOL) {
-            return !FlagKind.asBool(value).equals(FlagKind.asBool(flag.defaultValue()));
-        }
-        if (flag.kind() == FlagKind.DURATION) {
-            return !GoDuration.parse(value).equals(GoDuration.parse(flag.defaultValue()));
-        }
-        return !value.equals(flag.defaultValue());
+        return !meanTheSame(flag, value, flag.defaultValue());
+    }
+
+    private static boolean meanTheSame(Flag flag, String first, String second) {
+        return switch (flag.kind()) {
+            case BOOL -> FlagKind.asBool(first).equals(FlagKind.asBool(second));
+            case DURATION -> GoDuration.parse(first).equals(GoDuration.parse(second));
+            case INT, UINT -> flag.kind().plain(flag.flagName(), first).equals(second);
+            default -> first.equals(second);
+        };
     }
 
     public String get(Flag flag) {

@@ -71,7 +71,7 @@ public final class PrintedConfig {
         boolean isSet = options.isSet(flag);
         String value = isSet ? options.get(flag) : effectiveDefault(flag);
         text.append(isSet ? "" : COMMENT).append(indent).append(key).append(": ");
-        text.append(isList ? list(value) : written(flag.kind(), value));
+        text.append(isList ? list(value) : written(flag, value));
         text.append(isSet ? "  # " + options.sourceOf(flag) : "").append('\n');
     }
 
@@ -93,13 +93,14 @@ public final class PrintedConfig {
         return TlsOptions.items(value).stream().map(JsonText::quote).collect(Collectors.joining(", ", "[", "]"));
     }
 
-    /** Formats a value for the file. As in etcd, durations are integer nanoseconds. */
-    private static String written(FlagKind kind, String value) {
-        return switch (kind) {
+    /** Formats a value for the file. etcd reads its own durations only as integer nanoseconds. */
+    private static String written(Flag flag, String value) {
+        return switch (flag.kind()) {
             case BOOL -> FlagKind.asBool(value).map(String::valueOf).orElseGet(() -> JsonText.quote(value));
             case INT, UINT -> value;
             case DURATION ->
                 GoDuration.parse(value)
+                        .filter(time -> !flag.isOwn())
                         .map(time -> String.valueOf(time.toNanos()))
                         .orElseGet(() -> JsonText.quote(value));
             case TEXT, LIST, URLS, GATES, CLUSTER_STATE, FALLBACK -> JsonText.quote(value);

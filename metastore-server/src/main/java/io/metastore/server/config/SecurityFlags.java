@@ -1,8 +1,6 @@
 package io.metastore.server.config;
 
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** Refuses the security flags that cannot take effect. An operator who sets one relies on it, so a warning is not enough. */
@@ -23,25 +21,14 @@ final class SecurityFlags {
             Flag.PEER_CERT_ALLOWED_HOSTNAME,
             Flag.PEER_CERT_ALLOWED_URI);
 
-    /** The flags outside the groups for security and auth that protect a member. */
-    private static final Set<Flag> OTHERS = EnumSet.of(
-            Flag.CLIENT_CERT_ALLOWED_CN,
-            Flag.CLIENT_CERT_ALLOWED_URI,
-            Flag.PEER_CERT_ALLOWED_URI,
-            Flag.CLIENT_CERT_URI_AS_USER,
-            Flag.PEER_SECRET_FILE,
-            Flag.AUDIT_LOG,
-            Flag.CONSOLE_READ_ONLY,
-            Flag.STANDBY_CACERT,
-            Flag.STANDBY_SERVER_URI);
-
     private SecurityFlags() {}
 
+    /** Whether it is one of etcd's flags that protect a member. */
     static boolean contains(Flag flag) {
         // Simple tokens protect as well as JWTs do, and Bitnami's chart always sets --auth-token.
         boolean inGroup =
                 flag.group() == FlagGroup.SECURITY || (flag.group() == FlagGroup.AUTH && flag != Flag.AUTH_TOKEN);
-        return (inGroup && flag.effect().kind() != FlagEffect.Kind.NONE) || OTHERS.contains(flag);
+        return inGroup && flag.effect().kind() != FlagEffect.Kind.NONE;
     }
 
     /** @param plaintextOnly whether the member has client or metrics URLs, and none of them uses TLS */

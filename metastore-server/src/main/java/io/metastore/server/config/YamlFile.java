@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -49,7 +51,11 @@ final class YamlFile {
     private static final Pattern DECIMAL = Pattern.compile("[-+]?(\\.\\d+|\\d+(\\.\\d*)?)([eE][-+]?\\d{1,3})?");
     private static final Pattern JSON = Pattern.compile("true|false|-?(0|[1-9]\\d*)(\\.\\d*)?([eE][-+]?\\d+)?");
 
-    private YamlFile() {}
+    private final Consumer<Repetition> repetitions;
+
+    private YamlFile(Consumer<Repetition> repetitions) {
+        this.repetitions = repetitions;
+    }
 
     /** An unquoted boolean or number, with its spelling. */
     record Literal(String text) {
@@ -64,15 +70,19 @@ final class YamlFile {
         }
     }
 
-    /** Returns the documents of a UTF-8 or UTF-16 file. */
-    static List<@Nullable Object> read(Path file) throws ConfigException {
+    /** A key that a mapping has twice, in any letter case. The line is that of the later one. */
+    record Repetition(
+            String key, int line, Object earlier, @Nullable Object later) {}
+
+    /** Returns the documents of a UTF-8 or UTF-16 file, and reports its repeated keys. */
+    static List<@Nullable Object> read(Path file, Consumer<Repetition> repetitions) throws ConfigException {
         byte[] text = {};
         try (InputStream in = Files.newInputStream(file)) {
             text = in.readNBytes(MAX_BYTES + 1);
             if (text.length > MAX_BYTES) {
                 throw new ConfigException(file + ": configuration file exceeds " + MAX_BYTES + " bytes");
             }
-            return parse(text, file.toString());
+            return new YamlFile(repetitions).parse(text, file.toString());
         } catch (LimitedYamlParser.LimitException excessive) {
             throw new ConfigException(file + ": " + excessive.getMessage());
         } catch (NoSuchFileException missing) {
@@ -84,7 +94,7 @@ final class YamlFile {
         }
     }
 
-    private static List<@Nullable Object> parse(byte[] text, String label) {
+    private List<@Nullable Object> parse(byte[] text, String label) {
         LoadSettings syntax = LoadSettings.builder()
                 .setLabel(label)
                 // Each refill copies the unfinished token, so a small buffer makes a long value quadratic.
@@ -116,7 +126,7 @@ final class YamlFile {
         return TRUE.contains(word) || FALSE.contains(word) ? Optional.of(TRUE.contains(word)) : Optional.empty();
     }
 
-    private static @Nullable Object convert(Node node, int depth) {
+    private @Nullable Object convert(Node node, int depth) {
         if (node instanceof ScalarNode scalar) {
             return scalar(scalar);
         }
@@ -129,8 +139,9 @@ final class YamlFile {
     }
 
     /** The last occurrence of a key wins, whether it is written out or merged. */
-    private static Map<Object, @Nullable Object> mapping(MappingNode node, int depth) {
+    private Map<Object, @Nullable Object> mapping(MappingNode node, int depth) {
         Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
+        Map<String, @Nullable Object> written = new HashMap<>();
         for (NodeTuple entry : node.getValue()) {
             if (!(entry.getKeyNode() instanceof ScalarNode key)) {
                 throw new YamlEngineException("a key is not a string"
@@ -141,6 +152,13 @@ final class YamlFile {
                 merge(value instanceof List<?> sources ? sources : Collections.singletonList(value), entries);
             } else {
                 entries.put(key.getValue(), value);
+                String name = key.getValue().toLowerCase(Locale.ROOT);
+                Object earlier = written.put(name, value);
+                if (earlier != null) {
+                    int line =
+                            key.getStartMark().map(mark -> mark.getLine() + 1).orElse(0);
+                    repetitions.accept(new Repetition(name, line, earlier, value));
+                }
             }
         }
         return entries;

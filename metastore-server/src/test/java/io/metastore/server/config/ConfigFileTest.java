@@ -41,6 +41,81 @@ class ConfigFileTest {
                                 + file);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --backup-dir=/b              | name: a
+            --backup-dir=/b              | backup-dir: /c
+            --standby-of=http://a:1      | name: a
+            --membership-checks=true     | membership-checks: false
+            --initial-cluster-state=auto | name: a
+            --auto-compaction-mode=quota | name: a
+            """)
+    void ownFlagThatTheFileWouldOverrideStopsTheStart(String flag, String text) throws Exception {
+        Path file = Files.writeString(directory.resolve("etcd.yaml"), text);
+
+        assertThatThrownBy(() -> Options.of(Arguments.parse(List.of("--config-file=" + file, flag)), Map.of()))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining(flag.substring(0, flag.indexOf('=')) + " is ignored because");
+    }
+
+    @Test
+    void ownVariableMayRepeatTheFileInOtherWords() throws Exception {
+        Path file = Files.writeString(directory.resolve("etcd.yaml"), "memory-budget: 256MiB\nbackup-interval: 1m\n");
+        Map<String, String> variables =
+                Map.of("ETCD_MEMORY_BUDGET", "256M", "ETCD_BACKUP_INTERVAL", "60s", "ETCD_ENABLE_CONSOLE", "0");
+        Arguments arguments = Arguments.parse(List.of("--config-file=" + file));
+
+        assertThat(Options.of(arguments, variables).warnings()).isEmpty();
+        assertThatThrownBy(() -> Options.of(arguments, Map.of("ETCD_MEMORY_BUDGET", "1G")))
+                .hasMessageContaining("ETCD_MEMORY_BUDGET is ignored because");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            backup_dir: /b                                    | write it as backup-dir
+            backupDir: /b                                     | write it as backup-dir
+            ETCD_BACKUP_DIR: /b                               | write it as backup-dir
+            backup: {dir: /b}                                 | write it as backup-dir
+            peer-secret: s                                    | write it as peer-secret-file
+            membership_checks: false                          | write it as membership-checks
+            initial_cluster_state: auto                       | write it as initial-cluster-state
+            client_transport_security: {auto-tls: true}       | write it as client-transport-security
+            metastore: {backup-dir: /b}                       | backup-dir is not read here
+            socket-options: {backup-dir: /b}                  | backup-dir is not read here
+            peer-transport-security: {membership-checks: no}  | membership-checks is not read here
+            name: a;---;backup-dir: /b                        | backup-dir is not read here
+            backup-dir: /b;name: a;backup-dir: ""             | line 3 repeats backup-dir
+            client-transport-security: {client-cert-auth: true};client-transport-security: {cert-file: c} | line 2 repeats client-transport-security
+            peer-transport-security: {client-cert-auth: true};peer-transport-security:                    | line 2 repeats peer-transport-security
+            peer-transport-security: {client-cert-auth: true, client-cert-auth: false}                    | line 1 repeats client-cert-auth
+            backup-retention: 604800000                       | expected a duration with a unit
+            backup-interval: "5"                              | expected a duration with a unit
+            """)
+    void settingThatWouldBeDroppedOrMisreadStopsTheStart(String lines, String error) {
+        assertThatThrownBy(() -> read(lines.replace(';', '\n')))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining(error);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            name: a;name: b                                   | --name=b
+            data_dir: /d;client_cert_auth: false;backup_dir:  | ''
+            backup-dir: "";backup-dir: /b;backup-dir: /b      | --backup-dir=/b
+            client-transport-security: {auto-tls: false};client-transport-security: {cert-file: c} | --cert-file=c
+            """)
+    void repeatedAndUnknownKeysThatLoseNothingAreAccepted(String lines, String flags) throws Exception {
+        assertThat(read(lines.replace(';', '\n'))).hasToString(flags);
+    }
+
+    @Test
+    void printedDurationsAreReadBack() throws Exception {
+        Options options = read("backup-retention: 7d\ncorrupt-check-time: 1m\n");
+
+        assertThat(read(PrintedConfig.text(options, ServerConfig.from(options))))
+                .hasToString("--corrupt-check-time=60000000000ns --backup-retention=7d");
+    }
+
     @Test
     void keysAreTheNamesOfFlags() throws Exception {
         ServerConfig config = ServerConfig.from(read("""

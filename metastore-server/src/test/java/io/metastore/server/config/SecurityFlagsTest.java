@@ -70,7 +70,7 @@ class SecurityFlagsTest {
                 "11",
                 "ETCD_AUTH_TOKEN",
                 "jwt,priv-key=k");
-        assertThat(Options.of(arguments, harmless).warnings()).hasSize(4);
+        assertThat(Options.of(arguments, harmless).warnings()).hasSize(3);
     }
 
     private static ServerConfig config(String flags) throws Exception {

@@ -1,0 +1,90 @@
+package io.metastore.server.config;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the settings that must not be dropped in the parts of a configuration file that etcd skips: unknown keys, repeated
+ * keys and later documents. Those are MetaStore's own settings, and the security settings that are on.
+ */
+final class DroppedSettings {
+    private static final Map<String, Flag> FLAGS = flagsByLetters();
+    private static final List<String> SECURITY_BLOCKS = List.of("client-transport-security", "peer-transport-security");
+
+    private DroppedSettings() {}
+
+    /** Returns an error for each such setting in an entry that is not read, at any depth. */
+    static List<String> inIgnored(String key, @Nullable Object value) {
+        List<String> problems = new ArrayList<>();
+        settingFor(key, value)
+                .ifPresentOrElse(
+                        name -> problems.add(
+                                name.equals(key)
+                                        ? key + " is not read here: move it to its place in the first YAML document"
+                                        : "%s: unknown key; write it as %s".formatted(key, name)),
+                        () -> entriesOf(value)
+                                .forEach((inner, setting) ->
+                                        problems.addAll(inIgnored(String.valueOf(inner), setting))));
+        return problems;
+    }
+
+    /** Returns an error if the later value replaces such a setting with another. */
+    static Optional<String> inRepeated(YamlFile.Repetition repeated) {
+        boolean drops = repeated.earlier() instanceof Map<?, ?> block
+                ? block.entrySet().stream()
+                        .anyMatch(entry -> !ConfigFile.isOff(entry.getValue())
+                                && !Objects.equals(
+                                        entry.getValue(),
+                                        entriesOf(repeated.later()).get(entry.getKey())))
+                : !repeated.earlier().equals(repeated.later());
+        return settingFor(repeated.key(), repeated.earlier())
+                .filter(name -> drops)
+                .map(name -> "line %s repeats %s, which would drop its earlier setting: write the key once"
+                        .formatted(repeated.line(), repeated.key()));
+    }
+
+    /** Returns the key of the setting that this entry is meant for, if it must not be dropped. */
+    private static Optional<String> settingFor(String key, @Nullable Object value) {
+        if (value == null || value.equals("")) {
+            return Optional.empty();
+        }
+        boolean on = value instanceof Map<?, ?> block
+                ? !block.values().stream().allMatch(ConfigFile::isOff)
+                : !ConfigFile.isOff(value);
+        String letters = lettersOf(key);
+        Flag flag = FLAGS.get(letters);
+        if (flag == null) {
+            return SECURITY_BLOCKS.stream()
+                    .filter(block -> on && letters.equals(block.replace("-", "")))
+                    .findFirst();
+        }
+        boolean own = flag.isOwn(value instanceof String text ? text : "");
+        return own || (on && SecurityFlags.contains(flag)) ? Optional.of(flag.flagName()) : Optional.empty();
+    }
+
+    private static Map<String, Flag> flagsByLetters() {
+        Map<String, Flag> flags = new HashMap<>();
+        for (Flag flag : Flag.values()) {
+            flags.put(lettersOf(flag.flagName()), flag);
+            if (flag.isOwn()) { // such as peer-secret for peer-secret-file
+                flags.putIfAbsent(lettersOf(flag.flagName().replaceFirst("-(file|dir)$", "")), flag);
+            }
+        }
+        return flags;
+    }
+
+    /** The same for {@code backup_dir}, {@code backupDir}, {@code --backup-dir} and {@code ETCD_BACKUP_DIR}. */
+    private static String lettersOf(String key) {
+        return key.toLowerCase(Locale.ROOT).replaceAll("^etcd_|[^a-z0-9]", "");
+    }
+
+    private static Map<?, ?> entriesOf(@Nullable Object value) {
+        return value instanceof Map<?, ?> entries ? entries : Map.of();
+    }
+}

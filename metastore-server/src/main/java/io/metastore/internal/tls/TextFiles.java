@@ -1,8 +1,8 @@
 package io.metastore.internal.tls;
 
-import com.google.common.base.CharMatcher;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.Collectors;
 
 /** Decodes credential files, which are UTF-8. */
 public final class TextFiles {
@@ -14,12 +14,12 @@ public final class TextFiles {
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
-    /** Refuses malformed bytes, and drops the final line break. Spaces are part of a password. */
+    /** Refuses malformed bytes, and drops blank lines and the final line break. Spaces are part of a password. */
     public static String password(byte[] file) throws IOException {
         String text = decode(file);
         if (text.contains("\uFFFD")) {
             throw new IOException("the file is not UTF-8");
         }
-        return CharMatcher.anyOf("\r\n").trimTrailingFrom(text);
+        return text.lines().filter(line -> !line.isBlank()).collect(Collectors.joining("\n"));
     }
 }

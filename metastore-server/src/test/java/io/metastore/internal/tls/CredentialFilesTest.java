@@ -54,6 +54,8 @@ class CredentialFilesTest {
                 .isEqualTo(Pem.privateKeyOf(Files.readAllBytes(issued.key()), leaf.getPublicKey()));
         assertThat(Pem.revocationList(onWindows(crl, charset)).isRevoked(leaf)).isTrue();
         assertThat(TextFiles.password(onWindows(" p\u00e4ss \n", charset))).isEqualTo(" p\u00e4ss ");
+        assertThat(TextFiles.password(onWindows("\n \nsecret\n\t\n\n", charset)))
+                .isEqualTo("secret");
     }
 
     private static byte[] onWindows(String text, String charset) throws Exception {

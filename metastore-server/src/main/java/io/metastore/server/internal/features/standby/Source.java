@@ -24,10 +24,7 @@ import io.metastore.internal.remote.Login;
 import io.metastore.internal.remote.Route;
 import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.internal.tls.ClientFiles;
-import io.metastore.internal.tls.CredentialFiles;
-import io.metastore.internal.tls.TextFiles;
 import io.metastore.server.config.StandbyConfig;
-import io.metastore.server.internal.base.data.DataFiles;
 import io.metastore.server.internal.features.backup.Progress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,7 +35,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to one member of the cluster that a standby follows. It never fails over, because a lease list, hash or
@@ -78,7 +74,7 @@ final class Source implements AutoCloseable {
         List<Endpoint> endpoints = new ArrayList<>();
         config.endpoints().forEach(url -> endpoints.add(Endpoint.parse(url, false)));
         Collections.rotate(endpoints, -attempt);
-        Login login = loginOf(config);
+        Login login = SourceLogin.of(config);
         FailoverRouter router = FailoverRouter.start(endpoints, tlsOf(config), timer.executor());
         try {
             Route route = awaitRoute(router, scope);
@@ -98,7 +94,7 @@ final class Source implements AutoCloseable {
 
     /** Throws {@link IllegalArgumentException} if a credential file is unusable. Each connection reads the files again. */
     static void checkCredentials(StandbyConfig config) {
-        loginOf(config);
+        SourceLogin.of(config);
         if (config.trustedCa().isPresent() || config.certificate().isPresent()) {
             tlsOf(config).context();
         }
@@ -111,16 +107,6 @@ final class Source implements AutoCloseable {
                 config.key().orElse(null),
                 true,
                 config.serverUris()));
-    }
-
-    private static @Nullable Login loginOf(StandbyConfig config) {
-        Path file = config.passwordFile().orElse(null);
-        try {
-            return file == null ? null : new Login(config.user(), TextFiles.password(CredentialFiles.read(file)));
-        } catch (IOException unreadable) {
-            throw new IllegalArgumentException(
-                    "cannot read --standby-password-file: " + DataFiles.reasonOf(unreadable), unreadable);
-        }
     }
 
     private static Route awaitRoute(FailoverRouter router, Scope scope) {

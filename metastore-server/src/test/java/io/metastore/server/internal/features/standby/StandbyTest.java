@@ -562,12 +562,13 @@ class StandbyTest {
 
     @Test
     void enablesAuthWhenTheSourceLocksItOut() throws Exception {
-        Path password = Files.writeString(Path.of(standby.flags.get(Flag.STANDBY_PASSWORD_FILE)), "wrong");
+        Path password =
+                Files.writeString(Path.of(standby.flags.get(Flag.STANDBY_PASSWORD_FILE)), Client.PASSWORD + " \n");
         follow();
         theirs.enableAuth();
         awaitAuthEnabled();
 
-        Files.writeString(password, Client.PASSWORD + "\r\n");
+        Files.writeString(password, "\r\n" + Client.PASSWORD + "\r\n \r\n");
         ours.awaitVerified(theirs.put("b", "1"));
     }
 
@@ -599,8 +600,9 @@ class StandbyTest {
         theirs.enableAuth();
         follow();
         standby.close();
-        Path password = Files.writeString(Path.of(standby.flags.get(Flag.STANDBY_PASSWORD_FILE)), "wrong");
+        Path password = Files.writeString(Path.of(standby.flags.get(Flag.STANDBY_PASSWORD_FILE)), "wrong ");
         standby.start();
+        ours.await(status -> status.getError().contains("--standby-password-file ends with a space"));
         assertPromotionFails("--force", "the source is running");
         Files.delete(password);
         assertPromotionFails("--force", "the source may be running");

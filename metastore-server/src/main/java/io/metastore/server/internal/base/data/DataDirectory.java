@@ -28,7 +28,7 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Creates the directory if needed, restricts it to its owner if permitted, and locks it.
      * @throws StartException if another process holds it, it belongs to etcd, a restore into it is
-     * incomplete, or it is not writable
+     * incomplete, it is not writable, or it links to the Raft log of another directory
      */
     public static DataDirectory open(Path directory) throws StartException {
         DirectoryChecks.requireDecoded(directory);
@@ -45,10 +45,11 @@ public final class DataDirectory implements AutoCloseable {
             DataFiles.restrictToOwner(member);
             DirectoryLock lock = lock(member, directory);
             try {
+                new LogLocation(member).requireOwn();
                 if (initialized) {
                     EtcdGuard.install(member, false); // earlier versions wrote none
                 }
-            } catch (IOException failure) {
+            } catch (IOException | StartException failure) {
                 lock.close();
                 throw failure;
             }

@@ -1,18 +1,30 @@
 package io.metastore.server.internal.base.data;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.metastore.raft.DirectoryLock;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.files.FileTrees;
+import io.metastore.storage.internal.AtomicFile;
 import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Places a member's Raft log under {@code --wal-dir}, links it from the data directory, and locks it there. */
 public final class LogLocation {
+    private static final Logger LOG = LoggerFactory.getLogger(LogLocation.class);
+
+    /** The file in a linked log that has the path of the member directory which last used it. */
+    private static final String OWNER = "owner";
+
     private final Path member;
     private final Path raft;
     private final Path log;
@@ -61,10 +73,47 @@ public final class LogLocation {
             }
             if (Files.isSymbolicLink(log)) {
                 lockLog();
+                assignTo(member.toRealPath());
             }
         } catch (IOException failure) {
             throw new StartException(
                     "cannot use the raft log directory: %s".formatted(DataFiles.reasonOf(failure)), failure);
+        }
+    }
+
+    /**
+     * Refuses a copy of a data directory that still links to the original's log. A directory that was moved passes, because
+     * nothing at its former path links to the log.
+     */
+    void requireOwn() throws IOException, StartException {
+        Path owner = owner().orElse(null);
+        if (owner != null && isLogIn(new LogLocation(owner).log) && !Files.isSameFile(owner, member)) {
+            throw new StartException(String.format(
+                    "the raft log in %s belongs to the data directory %s, of which this one is a copy. Copy the log too, and"
+                            + " point the link %s at that copy. If this directory replaces the original, rename the original",
+                    log.toRealPath(), owner.getParent(), log));
+        }
+    }
+
+    private Optional<Path> owner() throws IOException {
+        try {
+            return Files.isSymbolicLink(log) && Files.isRegularFile(log.resolve(OWNER))
+                    ? Optional.of(Path.of(Files.readString(log.resolve(OWNER))))
+                    : Optional.empty();
+        } catch (InvalidPathException | CharacterCodingException corrupt) {
+            return Optional.empty(); // the next start replaces the file
+        }
+    }
+
+    /** Records the member directory to which a linked log belongs. A full disk does not prevent a start. */
+    public void assignTo(Path memberDirectory) {
+        try {
+            if (!owner().equals(Optional.of(memberDirectory))) {
+                AtomicFile.replace(
+                        log.resolve(OWNER), memberDirectory.toString().getBytes(UTF_8));
+            }
+        } catch (IOException failure) {
+            LOG.warn("cannot record the owner of the raft log dir={} error={}", log, DataFiles.reasonOf(failure));
         }
     }
 

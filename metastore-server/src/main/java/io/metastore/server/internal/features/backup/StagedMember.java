@@ -87,6 +87,7 @@ public final class StagedMember {
             origin.toMarker(bumpRevision).write(Origin.fileIn(staging.resolve("member")));
             identity.write(data, Identity.NEVER_STARTED);
             if (walDir.isPresent()) {
+                data.logLocation().assignTo(dataDir.toRealPath().resolve("member"));
                 relinkLog(data);
             }
         }

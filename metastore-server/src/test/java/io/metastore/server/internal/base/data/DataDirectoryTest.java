@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.data.StartException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -207,23 +206,58 @@ class DataDirectoryTest {
         assertThat(elsewhere.resolve("member")).isDirectory();
     }
 
-    /**
-     * A copied data directory still has the symlink to the WAL directory, so two processes would write the same log.
-     */
+    /** Without the file of its owner, as an earlier release has left it, only the lock protects a log. */
     @Test
     void aCopyIsRefusedWhileItsLogIsInUse() throws Exception {
-        Optional<Path> disk = Optional.of(directory.resolve("disk"));
-        Path copy = directory.resolve("copy");
         try (DataDirectory original = DataDirectory.open(directory.resolve("data"))) {
-            original.logLocation().keepIn(disk, 7);
-            Files.createDirectories(copy.resolve("member/raft"));
-            Files.copy(original.log(), copy.resolve("member/raft/log"), LinkOption.NOFOLLOW_LINKS);
+            original.logLocation().keepIn(Optional.of(directory.resolve("disk")), 7);
+            Files.delete(original.log().resolve("owner"));
+            Path copy = copyLinkedTo(original.log().toRealPath());
 
             assertThatThrownBy(() -> openWithLog(copy, Optional.empty()))
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("is in use by another process");
         }
+    }
+
+    @Test
+    void aCopyCannotUseTheLogOfAStoppedOriginalUntilItReplacesThat() throws Exception {
+        Optional<Path> disk = Optional.of(directory.resolve("disk"));
+        Path data = directory.resolve("data");
+        openWithLog(data, disk);
+        Path copy = copyLinkedTo(directory.resolve("disk/7"));
+
+        assertThatThrownBy(() -> DataDirectory.open(copy))
+                .isInstanceOf(StartException.class)
+                .hasMessageContaining("belongs to the data directory " + data.toRealPath());
+        openWithLog(Files.createSymbolicLink(directory.resolve("alias"), data), disk);
+
+        Path former = Files.move(data, directory.resolve("former"));
         openWithLog(copy, disk);
+        assertThatThrownBy(() -> DataDirectory.open(former))
+                .hasMessageContaining("belongs to the data directory " + copy.toRealPath());
+    }
+
+    @Test
+    void aCopyRunsOnACopyOfTheLog() throws Exception {
+        Optional<Path> disk = Optional.of(directory.resolve("disk"));
+        openWithLog(directory.resolve("data"), disk);
+        Path log = Files.createDirectory(directory.resolve("log"));
+        Files.copy(directory.resolve("disk/7/owner"), log.resolve("owner"));
+        Path copy = copyLinkedTo(log);
+
+        openWithLog(copy, Optional.empty());
+        openWithLog(directory.resolve("data"), disk);
+
+        assertThat(log.resolve("owner"))
+                .hasContent(copy.toRealPath().resolve("member").toString());
+    }
+
+    private Path copyLinkedTo(Path log) throws Exception {
+        Path copy = directory.resolve("copy");
+        Files.createSymbolicLink(
+                Files.createDirectories(copy.resolve("member/raft")).resolve("log"), log);
+        return copy;
     }
 
     private static void openWithLog(Path data, Optional<Path> walDir) throws Exception {

@@ -350,7 +350,7 @@ public final class ClusterPeers {
 
         @Override
         public @Nullable TimelineClaim history() {
-            return exits.history().claim();
+            return exits.history().claimForHandshake();
         }
 
         @Override

@@ -8,6 +8,7 @@ import io.metastore.raft.RaftNode;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.features.backup.Origin;
 import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.PeerStatus;
@@ -40,6 +41,7 @@ public final class TimelineDriver {
     private final StateMachine state;
     private final long self;
     private final TimelineKeeper keeper;
+    private final long digest;
 
     /** Confined to the worker's jobs. */
     private String loggedFailure = "";
@@ -54,6 +56,7 @@ public final class TimelineDriver {
             throws StartException {
         this.state = state;
         this.self = bootstrap.identity().memberId();
+        this.digest = Origin.digestIn(data.directory().resolve("member"));
         TimelineFile file = new TimelineFile(data.history());
         TimelineKeeper.Start start = new TimelineKeeper.Start(
                 !bootstrap.founders().isEmpty(),
@@ -68,6 +71,13 @@ public final class TimelineDriver {
     @Nullable
     TimelineClaim claim() {
         return keeper.claim();
+    }
+
+    /** Like {@link #claim}, with the digest that keeps members apart which were restored from different files. */
+    @Nullable
+    TimelineClaim claimForHandshake() {
+        TimelineClaim now = claim();
+        return now == null ? null : now.withDigest(digest);
     }
 
     /** Whether this history began with a force. */

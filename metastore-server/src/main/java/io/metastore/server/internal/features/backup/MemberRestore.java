@@ -117,6 +117,9 @@ record MemberRestore(Settings settings, Progress progress) {
             SnapshotChecksum.Reading<StartException> write = () -> {
                 try (BoltFile file = BoltFile.open(snapshot)) {
                     staged.write(heapBytes, file, initial.identity(), members, settings.bumpRevision(), progress);
+                    if (members.size() > 1) {
+                        Origin.addDigest(work.resolve("member"), file);
+                    }
                     List<Member> dropped = SnapshotMembers.read(file).droppedBy(members);
                     if (!dropped.isEmpty()) {
                         PeerUrlFile.in(work, initial.identity()).update(members, Set.of(), dropped);

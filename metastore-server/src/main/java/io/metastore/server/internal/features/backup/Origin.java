@@ -30,12 +30,32 @@ import java.util.OptionalLong;
 public record Origin(long index, long term, long revision, long millis, long parent) {
 
     private static final String SKIP_AFTER = "skip-after";
+    private static final String DIGEST = "digest";
 
     /** The clock of {@link Command.SkipRevisions} passed this in 2023, and no cluster writes that many revisions. */
     private static final long FROM_THE_CLOCK = 10_000_000_000_000L;
 
     public static Location fileIn(Path memberDirectory) {
         return Location.of(memberDirectory.resolve("restored-from"));
+    }
+
+    /** Adds the snapshot's {@link DataDigest} to the marker of a restored member. */
+    static void addDigest(Path memberDirectory, BoltFile snapshot) throws IOException {
+        Map<String, Long> fields =
+                new HashMap<>(Marker.read(fileIn(memberDirectory)).orElseThrow().fields());
+        fields.put(DIGEST, DataDigest.of(snapshot));
+        new Marker(fields).write(fileIn(memberDirectory));
+    }
+
+    /** The {@link DataDigest} of the snapshot from which a member was restored together with others; 0 if unknown. */
+    public static long digestIn(Path memberDirectory) {
+        try {
+            return Marker.read(fileIn(memberDirectory))
+                    .map(marker -> marker.fields().get(DIGEST))
+                    .orElse(0L);
+        } catch (IOException corrupt) {
+            return 0; // the file is optional once the cluster has served, and the first start reports the error
+        }
     }
 
     /** Returns empty for the marker of a member that was not restored. */

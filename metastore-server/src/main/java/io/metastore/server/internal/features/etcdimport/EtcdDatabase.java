@@ -2,9 +2,7 @@ package io.metastore.server.internal.features.etcdimport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.hash.Hasher;
-import com.google.common.hash.Hashing;
-import io.metastore.api.rpc.User;
+import io.metastore.server.internal.features.backup.DataDigest;
 import io.metastore.server.internal.features.backup.EtcdJson;
 import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.storage.bolt.BoltFile;
@@ -21,7 +19,7 @@ import java.util.TreeMap;
 /** Summarizes etcd's database in one pass: how far it has applied the WAL, its members, and a digest of its data. */
 final class EtcdDatabase implements BoltVisitor {
     private final Progress progress;
-    private final Hasher digest = Hashing.sha256().newHasher();
+    private final DataDigest digest = new DataDigest();
     private final Map<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
     private final Set<Long> removed = new HashSet<>();
     private final Set<Long> leases = new HashSet<>();
@@ -47,50 +45,31 @@ final class EtcdDatabase implements BoltVisitor {
         } catch (RuntimeException malformed) {
             throw new IOException("bucket " + database.bucket + " of the database is corrupt: " + malformed, malformed);
         }
-        database.dataHash =
-                database.digest.putLong(database.compactRevision).hash().asLong();
+        database.dataHash = database.digest.finish();
         return database;
     }
 
     @Override
     public void bucket(byte[] name) {
         bucket = new String(name, UTF_8);
+        digest.bucket(name);
     }
 
     @Override
     public void entry(byte[] key, byte[] value) throws IOException {
+        digest.entry(key, value);
         switch (bucket) {
-            case "key", "alarm", "auth", "authRoles" -> hash(key, value);
-            // etcd 3.4 salts a password differently on each member. The auth revision covers password changes.
-            case "authUsers" ->
-                hash(
-                        key,
-                        User.parseFrom(value).toBuilder()
-                                .clearPassword()
-                                .build()
-                                .toByteArray());
-            case "lease" -> {
-                leases.add(ByteBuffer.wrap(key).getLong());
-                hash(key, value);
-            }
+            case "lease" -> leases.add(ByteBuffer.wrap(key).getLong());
             case "members" ->
                 members.put(
                         memberId(key), EtcdJson.parse(new String(value, UTF_8)).member(memberId(key)));
             case "cluster" -> readCluster(new String(key, UTF_8), new String(value, UTF_8));
             case "members_removed" -> removed.add(memberId(key));
             case "meta" -> readMeta(new String(key, UTF_8), ByteBuffer.wrap(value));
-            default -> {} // not imported
+            default -> {}
         }
         bytesRead += key.length + value.length;
         progress.at(bytesRead);
-    }
-
-    private void hash(byte[] key, byte[] value) {
-        digest.putString(bucket, UTF_8)
-                .putInt(key.length)
-                .putBytes(key)
-                .putInt(value.length)
-                .putBytes(value);
     }
 
     private void readMeta(String name, ByteBuffer value) {

@@ -39,6 +39,7 @@ public record PeerHeaders(
     private static final Metadata.Key<String> FROM_URLS = key("metastore-from-urls");
     private static final Metadata.Key<String> TO_HAS_SERVED = key("metastore-to-has-served");
     private static final Metadata.Key<String> HISTORY = key("metastore-history");
+    private static final Metadata.Key<String> DIGEST = key("metastore-restored-digest");
     private static final Metadata.Key<String> APPLIED_INDEX = key("metastore-applied-index");
     private static final Metadata.Key<String> TO_URL = key("metastore-to-url");
     private static final Metadata.Key<String> TO_URL_LISTED_AT = key("metastore-to-url-listed-at");
@@ -78,6 +79,7 @@ public record PeerHeaders(
         }
         if (history != null) {
             metadata.put(HISTORY, history.encode());
+            metadata.put(DIGEST, Long.toString(history.digest()));
         }
         metadata.put(APPLIED_INDEX, Long.toString(appliedIndex));
         if (toUrl != null) {
@@ -112,6 +114,7 @@ public record PeerHeaders(
                     FROM_URLS,
                     TO_HAS_SERVED,
                     HISTORY,
+                    DIGEST,
                     APPLIED_INDEX,
                     TO_URL,
                     TO_URL_LISTED_AT,
@@ -143,6 +146,7 @@ public record PeerHeaders(
                 parsed.add(uri);
             }
             String history = metadata.get(HISTORY);
+            long digest = metadata.containsKey(DIGEST) ? Long.parseLong(metadata.get(DIGEST)) : 0;
             String appliedIndex = metadata.get(APPLIED_INDEX);
             String toUrl = metadata.get(TO_URL);
             String listedAt = metadata.get(TO_URL_LISTED_AT);
@@ -153,7 +157,7 @@ public record PeerHeaders(
                     Long.parseUnsignedLong(to, 16),
                     parsed,
                     metadata.containsKey(TO_HAS_SERVED),
-                    history == null ? null : TimelineClaim.decode(history),
+                    history == null ? null : TimelineClaim.decode(history).withDigest(digest),
                     appliedIndex == null ? 0 : Long.parseLong(appliedIndex),
                     toUrl == null ? null : new URI(toUrl),
                     listedAt == null ? 0 : Long.parseLong(listedAt),

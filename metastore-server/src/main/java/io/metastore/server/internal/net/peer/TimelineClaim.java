@@ -9,8 +9,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param history until it is committed, the ID is that of an entry in the member's log, or 0
  * @param committed false from a member's first start until it has stored the committed ID
+ * @param digest of the data from which the member was restored, or 0. Only the handshake has it
  */
-public record TimelineClaim(History history, boolean committed) {
+public record TimelineClaim(History history, boolean committed, long digest) {
+    public TimelineClaim(History history, boolean committed) {
+        this(history, committed, 0);
+    }
+
+    public TimelineClaim withDigest(long ofSnapshot) {
+        return new TimelineClaim(history, committed, ofSnapshot);
+    }
+
     /** How far a member can trust a peer. */
     enum Relation {
         SAME,
@@ -36,6 +45,10 @@ public record TimelineClaim(History history, boolean committed) {
         if (own.knowsItsOrigin()
                 && peer.knowsItsOrigin()
                 && own.history.getRestoredRevision() != peer.history.getRestoredRevision()) {
+            return Relation.OTHER;
+        }
+        // Leases, users and roles change no revision.
+        if (own.digest != 0 && peer.digest != 0 && own.digest != peer.digest) {
             return Relation.OTHER;
         }
         // A peer whose log lacks the committed ID cannot win an election in this history anyway.
@@ -90,6 +103,7 @@ public record TimelineClaim(History history, boolean committed) {
         String name = committed ? "history " + Long.toHexString(history.getId()) : "a new history";
         return history.getRestoredRevision() == 0
                 ? name
-                : name + " (restored at revision " + history.getRestoredRevision() + ")";
+                : name + " (restored at revision " + history.getRestoredRevision() + ")"
+                        + (digest == 0 ? "" : " from a snapshot with the digest " + Long.toHexString(digest));
     }
 }

@@ -7,6 +7,7 @@ import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.raft.FatalHandler;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
+import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -387,7 +387,7 @@ public final class MetaStoreServer implements AutoCloseable {
         public MetaStoreServer build() {
             if (!options.containsKey(Flag.INITIAL_CLUSTER) && !options.containsKey(Flag.DISCOVERY_SRV)) {
                 // IDs derive from peer URLs and the token. A unique token keeps single-member clusters apart.
-                options.putIfAbsent(Flag.INITIAL_CLUSTER_TOKEN, "embedded-" + UUID.randomUUID());
+                options.putIfAbsent(Flag.INITIAL_CLUSTER_TOKEN, InitialCluster.uniqueToken());
             }
             try {
                 Options set = Options.of(options);

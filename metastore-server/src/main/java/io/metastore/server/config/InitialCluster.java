@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
@@ -20,11 +21,23 @@ import java.util.stream.Collectors;
 public record InitialCluster(
         Map<String, List<URI>> peerUrlsByName, String token, boolean automatic, boolean membershipChecks) {
 
+    private static final String UNIQUE_TOKEN = "embedded-";
+
     public InitialCluster {
         Map<String, List<URI>> copy = new LinkedHashMap<>();
         peerUrlsByName.forEach((name, urls) -> copy.put(
                 name, urls.stream().sorted(Comparator.comparing(URI::toString)).toList()));
         peerUrlsByName = copy;
+    }
+
+    /** A token for one start of a single embedded member. */
+    public static String uniqueToken() {
+        return UNIQUE_TOKEN + UUID.randomUUID();
+    }
+
+    /** Whether the token is a {@link #uniqueToken}, so that an earlier cluster of this configuration had other IDs. */
+    public boolean hasUniqueToken() {
+        return token.matches(UNIQUE_TOKEN + "[0-9a-f-]{36}");
     }
 
     /** Parses {@code name=url,...}. */

@@ -233,11 +233,12 @@ public final class BootstrapDriver implements AutoCloseable {
     }
 
     /** Like {@link #decide}, but runs the restore where that would found an empty cluster. */
-    public Decision decide(PollLoop loop, Restore restore) throws StartException, IOException, InterruptedException {
+    public Decision decide(PollLoop loop, BackupSearch search, Restore restore)
+            throws StartException, IOException, InterruptedException {
         machine.foundFromBackup();
         // A member whose Raft files are missing is not empty: its state may be the only copy.
         boolean hasData = data.hasLog() || (data.isFounded() && !data.marks().isNew());
-        Decision decision = decide(loop, first);
+        Decision decision = decide(loop, search);
         if (hasData || decision.bootstrap().founders().isEmpty()) {
             LOG.info("the backup is not needed, because this member or its cluster has data dir={}", config.dataDir());
             return decision;

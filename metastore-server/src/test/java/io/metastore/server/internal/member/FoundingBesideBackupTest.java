@@ -5,8 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import com.google.protobuf.ByteString;
 import io.metastore.api.peer.MembersRequest;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.MemberControl;
+import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
+import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.internal.features.backup.continuous.BackupCommand;
 import io.metastore.server.internal.features.backup.s3.FakeS3;
 import io.metastore.server.internal.features.backup.s3.IsolatedSdk;
 import io.metastore.server.internal.features.backup.store.Location;
@@ -16,11 +23,13 @@ import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +51,7 @@ class FoundingBesideBackupTest extends VolumeScenario {
         }
     };
     private final Map<Flag, String> backup = new HashMap<>();
+    private final List<MetaStoreServer> embedded = new ArrayList<>();
 
     @BeforeEach
     void setUp() {
@@ -52,7 +62,8 @@ class FoundingBesideBackupTest extends VolumeScenario {
     }
 
     @AfterEach
-    void detachAppender() {
+    void tearDown() {
+        embedded.forEach(MetaStoreServer::close);
         logger.detachAppender(appender);
     }
 
@@ -144,6 +155,59 @@ class FoundingBesideBackupTest extends VolumeScenario {
                 a.kill();
             }
         }
+    }
+
+    @Test
+    void singleEmbeddedMemberWaitsUnlessItRestoresTheLatestState() throws Exception {
+        Path older = directory.resolve("older.db");
+        embedded(a, null).put("old");
+        Files.move(saveSnapshot(), older);
+        a.put("new");
+        Path latest = directory.resolve("latest.db");
+        Eventually.await(LocalCluster.BOUND, () -> "the backup has both keys", () -> export(latest, "--to-revision=3"));
+
+        initial = List.of(embedded(a.wipe(), null));
+        awaitRestoreAdvice();
+
+        embedded(a.wipe(), older);
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "the log names the file: " + logged,
+                () -> logged.stream().anyMatch(line -> line.contains("later writes than " + older)));
+        assertThat(a.started).isNotDone();
+
+        assertThat(embedded(a.wipe(), latest).has("new")).isTrue();
+
+        // The restored cluster has skipped revisions, and has had no write.
+        Path skipped = directory.resolve("skipped.db");
+        String revision = "--to-revision="
+                + KVGrpc.newBlockingStub(a.voter().channel())
+                        .range(RangeRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("new"))
+                                .build())
+                        .getHeader()
+                        .getRevision();
+        Eventually.await(LocalCluster.BOUND, () -> "the backup has the skip", () -> export(skipped, revision));
+        assertThat(embedded(a.wipe(), skipped).has("new")).isTrue();
+    }
+
+    /** Starts a member without {@code --initial-cluster}, which gets another token each time. */
+    private Node embedded(Node node, @Nullable Path restoreFrom) {
+        MetaStoreServer.Builder builder =
+                MetaStoreServer.builder().dataDir(node.dataDir()).engine(StorageEngine.MEMORY);
+        backup.forEach(builder::option);
+        node.server = builder.build();
+        if (restoreFrom != null) {
+            new MemberControl(node.server).setBackup(restoreFrom);
+        }
+        embedded.add(node.server);
+        node.started = node.server.startAsync();
+        return node;
+    }
+
+    private boolean export(Path file, String target) {
+        List<String> command = List.of("export", backup.get(Flag.BACKUP_DIR), "--output=" + file, target);
+        return BackupCommand.run(command, System.out, System.err) == 0;
     }
 
     private void awaitBackup() throws Exception {

@@ -94,12 +94,11 @@ final class Locked {
                 threads.prefix(),
                 context.closing()::isDone,
                 listeners.clients());
+        BootstrapDriver.BackupSearch search = (cluster, result) ->
+                new EarlierBackup(config, cluster, backup, threads.factory("backup-search"), result);
         BootstrapDriver.Decision decision = backup == null
-                ? driver.decide(
-                        polls,
-                        (cluster, result) ->
-                                new EarlierBackup(config, cluster, threads.factory("backup-search"), result))
-                : driver.decide(polls, () -> InitialRestore.run(config, backup));
+                ? driver.decide(polls, search)
+                : driver.decide(polls, search, () -> InitialRestore.run(config, backup));
         return new Locked(context, driver, logScan, listeners, dialer, probes, polls, decision);
     }
 

@@ -20,6 +20,9 @@ final class CallInput {
     /** Smaller messages need no reservation: the fixed amount of memory reserved for each open call covers them. */
     private static final int MIN_RESERVED_BYTES = 4 << 10;
 
+    /** HTTP/2's default frame size. The reservation of {@link #COPIES} times as much covers a read buffer of 64 KiB. */
+    private static final int FULL_FRAME_BYTES = 16 << 10;
+
     /** A write is held as frames, as a message, as a log entry and in replication. */
     private static final int COPIES = 4;
 
@@ -53,6 +56,9 @@ final class CallInput {
     private long prefix;
     private int prefixBytes;
     private long missingBytes;
+
+    /** The first bytes of a message that arrives in small frames. gRPC would keep objects for each frame. */
+    private @Nullable ByteBuf gathered;
 
     /** The size of the current message, if it is too small to need a reservation. */
     private long unreservedBytes;
@@ -95,17 +101,39 @@ final class CallInput {
     }
 
     private void forwardAdmitted(ByteBuf data) throws Http2Exception {
+        boolean insideMessage = missingBytes > data.readableBytes();
         int end = scan(data);
         if (closed) {
             return;
         }
         if (turn == null) {
-            connection.forward(stream, data, ended);
+            forward(data, ended, insideMessage);
         } else {
-            // A copy on the heap, because a slice would pin the connection's whole read buffer.
             int rest = data.writerIndex() - end;
             heldBack = Unpooled.buffer(rest).writeBytes(data, end, rest);
-            connection.forward(stream, data.slice(data.readerIndex(), end - data.readerIndex()), false);
+            forward(data.slice(data.readerIndex(), end - data.readerIndex()), false, false);
+        }
+    }
+
+    /**
+     * Copies a small frame to the heap, unless it completes a unary request. gRPC keeps the frame until the service has read
+     * it, and a slice would pin the connection's whole read buffer for that time.
+     *
+     * @param insideMessage whether the data neither begins nor ends a message, so that gRPC can wait for it
+     */
+    private void forward(ByteBuf data, boolean endOfStream, boolean insideMessage) throws Http2Exception {
+        if (gathered == null && (data.readableBytes() >= FULL_FRAME_BYTES || (endOfStream && kind == Kind.UNARY))) {
+            connection.forward(stream, data, endOfStream);
+            return;
+        }
+        ByteBuf copy = (gathered == null ? Unpooled.buffer(data.readableBytes()) : gathered).writeBytes(data);
+        gathered = insideMessage && !endOfStream && copy.readableBytes() < MIN_RESERVED_BYTES ? copy : null;
+        if (gathered == null) {
+            try {
+                connection.forward(stream, copy, endOfStream);
+            } finally {
+                copy.release();
+            }
         }
     }
 
@@ -272,6 +300,10 @@ final class CallInput {
         if (heldBack != null) {
             heldBack.release();
             heldBack = null;
+        }
+        if (gathered != null) {
+            gathered.release();
+            gathered = null;
         }
         if (bufferedBytes > 0) {
             connection.bufferedInput.release(bufferedBytes);

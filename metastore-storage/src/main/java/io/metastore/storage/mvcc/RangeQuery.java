@@ -64,10 +64,8 @@ public record RangeQuery(
                 maxCreateRevision);
     }
 
-    /**
-     * Whether the limit can be applied in key order, before sorting.
-     */
-    public boolean isKeyOrdered() {
+    /** Whether etcd accepts this order for a stream. */
+    public boolean hasDefaultOrder() {
         return order == SortOrder.NONE || (order == SortOrder.ASCEND && target == SortTarget.KEY);
     }
 

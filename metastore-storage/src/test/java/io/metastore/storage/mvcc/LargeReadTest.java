@@ -36,7 +36,7 @@ class LargeReadTest {
                         .as("%s %s", order, target)
                         .isInstanceOf(ResponseTooLargeException.class)
                         .hasMessageMatching("grpc: trying to send message larger than max \\(1\\d{4} vs\\. 10000\\)");
-                if (target != SortTarget.VALUE || order == SortOrder.NONE) {
+                if (target != SortTarget.VALUE) {
                     assertThat(store.range(all.setLimit(8).build()).getKvsCount())
                             .isEqualTo(8);
                 }

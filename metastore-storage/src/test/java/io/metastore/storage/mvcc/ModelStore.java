@@ -112,16 +112,8 @@ final class ModelStore {
         }
         SortOrder order = request.getSortOrder();
         SortTarget target = request.getSortTarget();
-        boolean isDefault = order == SortOrder.NONE || (order == SortOrder.ASCEND && target == SortTarget.KEY);
-        boolean isFiltered = request.getMinModRevision() != 0
-                || request.getMaxModRevision() != 0
-                || request.getMinCreateRevision() != 0
-                || request.getMaxCreateRevision() != 0;
         long limit = request.getLimit();
         List<KeyValue> chosen = all;
-        if (isDefault && !isFiltered && limit > 0 && chosen.size() > limit + 1) {
-            chosen = new ArrayList<>(chosen.subList(0, (int) limit + 1));
-        }
         chosen.removeIf(kv -> isOutside(kv.getModRevision(), request.getMinModRevision(), request.getMaxModRevision())
                 || isOutside(kv.getCreateRevision(), request.getMinCreateRevision(), request.getMaxCreateRevision()));
         if (!(order == SortOrder.NONE && target == SortTarget.KEY)) {

@@ -114,7 +114,7 @@ class MvccVectorsTest {
         "VERSION, ASCEND, 0, c b a, false",
         "VERSION, DESCEND, 2, a b, true",
         "VERSION, NONE, 0, c b a, false",
-        "VERSION, NONE, 1, b, true",
+        "VERSION, NONE, 1, c, true",
         "VERSION, ASCEND, 1, c, true",
         "KEY, DESCEND, 1, c, true",
         "KEY, DESCEND, 3, c b a, false",
@@ -122,13 +122,23 @@ class MvccVectorsTest {
         "MOD, DESCEND, 0, a b c, false",
         "VALUE, DESCEND, 0, a b c, false",
     })
-    void sortsAndLimitsLikeEtcd(SortTarget target, SortOrder order, long limit, String keys, boolean more) {
+    void sortsAllKeysBeforeTheLimit(SortTarget target, SortOrder order, long limit, String keys, boolean more) {
         putABC();
         RangeResponse response = store.range(
                 all().setSortTarget(target).setSortOrder(order).setLimit(limit).build());
         assertThat(keysOf(response)).isEqualTo(keys);
         assertThat(response.getMore()).isEqualTo(more);
         assertThat(response.getCount()).isEqualTo(3);
+    }
+
+    @Test
+    void compactionToRevisionZeroDoesNotReplaceTheCurrentHash() {
+        store.put("a", "1");
+        store.compact(0);
+        store.erase();
+        long revision = store.put("b", "2");
+
+        assertThat(store.hash(0)).isEqualTo(store.hash(revision)).endsWith(" 0 " + revision);
     }
 
     @Test

@@ -130,9 +130,44 @@ enum KnownDifference {
             return SortTies.normalize(rpc.request(), pair);
         }
     },
-    STREAM_SORTED_WITHOUT_ORDER("For a stream with a sort target but no order, etcd 3.7 sorts each chunk"
-            + " separately and continues after its last key, which duplicates or skips keys."
-            + " MetaStore splits chunks in key order. The generator avoids this request.") {
+    LIMIT_OF_A_SORT_WITHOUT_ORDER("For a range with a sort target and a limit but no order, etcd sorts only the first"
+            + " keys in key order. MetaStore sorts all keys. The generator avoids this request.") {
+        @Override
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
+            return pair;
+        }
+    },
+    KEY_OF_A_FAILED_WAITER("If a waiting Lock or Campaign fails because its token has expired, etcd keeps its key."
+            + " MetaStore deletes it. The generator of queues runs without auth.") {
+        @Override
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
+            return pair;
+        }
+    },
+    HASH_AFTER_A_COMPACTION_TO_ZERO(
+            "After a compaction to revision 0, etcd responds to a HashKV of the current revision"
+                    + " with that compaction's hash of no keys. MetaStore must hash its current revision.") {
+        @Override
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
+            return pair;
+        }
+
+        @Override
+        boolean permits(Rpc rpc, RpcResult first, RpcResult second, InferredState state) {
+            if (!(rpc.request() instanceof HashKVRequest request && first.isOk() && second.isOk())) {
+                return false;
+            }
+            HashKVResponse ours = second.message(HashKVResponse.class);
+            return request.getRevision() == 0
+                    && state.compactions().contains(0L)
+                    && first.message(HashKVResponse.class).getHashRevision() == 0
+                    && ours.getHashRevision() == ours.getHeader().getRevision();
+        }
+    },
+    STREAM_SORTED_WITHOUT_ORDER(
+            "For a stream with a sort target but no order, etcd 3.7 sorts each chunk"
+                    + " separately and continues after its last key, which duplicates or skips keys."
+                    + " MetaStore sorts a range that fits in one chunk, and refuses a larger one. The generator avoids this request.") {
         @Override
         Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair;

@@ -45,6 +45,12 @@ final class KvGenerator {
         if (random.nextInt(6) == 0) {
             bounds(request, state);
         }
+        // KnownDifference.LIMIT_OF_A_SORT_WITHOUT_ORDER
+        if (request.getSortOrder() == RangeRequest.SortOrder.NONE
+                && request.getSortTarget() != RangeRequest.SortTarget.KEY
+                && request.getLimit() > 0) {
+            request.setSortOrder(RangeRequest.SortOrder.ASCEND);
+        }
         return request.build();
     }
 

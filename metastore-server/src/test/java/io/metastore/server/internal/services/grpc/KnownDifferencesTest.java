@@ -2,6 +2,7 @@ package io.metastore.server.internal.services.grpc;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -11,11 +12,15 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.AuthRoleGetRequest;
+import io.metastore.api.rpc.CampaignRequest;
+import io.metastore.api.rpc.ElectionGrpc;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
+import io.metastore.api.rpc.LockGrpc;
+import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.PutRequest;
@@ -35,6 +40,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -43,6 +49,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The differences from etcd that docs/compatibility.md and the tests' README list, and that no test of a single service shows on a member. */
 @Timeout(60)
@@ -149,7 +156,66 @@ class KnownDifferencesTest {
         assertThat(streamed(
                         everything().setSortTarget(RangeRequest.SortTarget.MOD).build()))
                 .extracting(KeyValue::getKey)
-                .containsExactlyInAnyOrderElementsOf(keys);
+                .isEqualTo(keys.reversed());
+    }
+
+    @Test
+    void sortWithoutAnOrderAppliesItsLimitLast() throws Exception {
+        member = EmbeddedMember.start(directory, StorageEngine.MEMORY, Map.of(Flag.MAX_REQUEST_BYTES, "100000"));
+        for (int i = 30; i >= 10; i--) {
+            AuthFixture.put(member.channel(), "k" + i);
+        }
+        RangeRequest oldest = everything()
+                .setSortTarget(RangeRequest.SortTarget.CREATE)
+                .setLimit(2)
+                .build();
+
+        assertThat(kv().range(oldest).getKvsList())
+                .extracting(kv -> kv.getKey().toStringUtf8())
+                .containsExactly("k30", "k29");
+        assertThat(kv().rangeStream(oldest).next().getRangeResponse()).isEqualTo(kv().range(oldest));
+
+        for (int i = 0; i < 5; i++) {
+            var _ = kv().put(PutRequest.newBuilder()
+                    .setKey(copyFromUtf8("k0" + i))
+                    .setValue(ByteString.copyFrom(new byte[90_000]))
+                    .build());
+        }
+        assertThatThrownBy(() -> streamed(oldest)).hasMessageContaining(EtcdError.RANGE_STREAM_SORTED.text());
+    }
+
+    /** A new password invalidates the token. Without it or the permission, the caller cannot delete its own key. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void waiterThatLosesItsAuthorityLeavesNoKey(boolean campaigns) throws Exception {
+        AuthFixture users = startWithUsers(Map.of()).enable();
+        ByteString name = copyFromUtf8("a");
+        ByteString holder = LockGrpc.newBlockingStub(users.root())
+                .lock(LockRequest.newBuilder().setName(name).build())
+                .getKey();
+        RangeRequest queue = RangeRequest.newBuilder()
+                .setKey(name)
+                .setRangeEnd(copyFromUtf8("b"))
+                .build();
+        KVGrpc.KVBlockingStub root = KVGrpc.newBlockingStub(users.root());
+        Future<?> waiter = campaigns
+                ? ElectionGrpc.newFutureStub(users.alice())
+                        .campaign(CampaignRequest.newBuilder().setName(name).build())
+                : LockGrpc.newFutureStub(users.alice())
+                        .lock(LockRequest.newBuilder().setName(name).build());
+        Eventually.await(
+                Duration.ofSeconds(10),
+                () -> "alice waits",
+                () -> root.range(queue).getCount() == 2);
+
+        if (campaigns) {
+            users.changePassword("alice", "another");
+        } else {
+            users.revoke("r", "a", "b");
+        }
+
+        assertThatThrownBy(waiter::get).hasMessageContaining("etcdserver: ");
+        assertThat(root.range(queue).getKvsList()).extracting(KeyValue::getKey).containsExactly(holder);
     }
 
     @Test

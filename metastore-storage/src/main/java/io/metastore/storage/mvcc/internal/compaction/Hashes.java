@@ -110,7 +110,11 @@ public final class Hashes {
         });
     }
 
+    /** Ignores a compaction to revision 0, because a request for that revision means the current one. */
     public void put(KvHash hash) {
+        if (hash.hashRevision() == 0) {
+            return;
+        }
         lock.lock();
         try {
             byRevision.put(hash.hashRevision(), hash);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Evaluates a range query with etcd's semantics. Keys are filtered, sorted and limited by their metadata, and only the
  * values of the response are loaded (all candidates' values for a sort by value). A sort target without a sort order
- * sorts ascending, but only the first {@code limit + 1} keys.
+ * sorts ascending.
  */
 public final class RangeReader {
     private static final int KVS = 2;
@@ -97,7 +97,7 @@ public final class RangeReader {
             source.fill(found);
         }
         if (query.target() != SortTarget.KEY) {
-            found.sort(order());
+            sortAndLimit(found, order());
         }
         BodyBuilder body = new BodyBuilder();
         append(body, found);
@@ -176,24 +176,18 @@ public final class RangeReader {
         }
         sortAndLimit(found, order);
         bytes = heldBefore;
-        long count = candidates.isCutOff() ? source.count(query.range()) : candidates.seen;
-        return result(storeRevision, found, count, candidates.passed > found.size());
+        return result(storeRevision, found, candidates.seen, candidates.passed > found.size());
     }
 
     /** The versions that take part in a sort, in key order. */
     private final class Candidates implements VersionSource.Versions {
         private final VersionSource.Versions versions = source.versions(query.range(), false);
-        private final boolean limitsFirst = query.limit() > 0 && query.isKeyOrdered() && !query.isFiltered();
         private long seen;
         private long passed;
 
-        boolean isCutOff() {
-            return limitsFirst && passed > query.limit();
-        }
-
         @Override
         public @Nullable KeyVersion next() {
-            for (KeyVersion version = isCutOff() ? null : versions.next(); version != null; version = versions.next()) {
+            for (KeyVersion version = versions.next(); version != null; version = versions.next()) {
                 seen++;
                 if (passesFilter(version)) {
                     passed++;

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p>While auth is disabled, callers are not identified and tokens are ignored.
  */
 public final class Access {
+    /** This user exists, with the root role, whenever auth is enabled. */
+    private static final String ROOT = "root";
+
     private final AuthStore store;
     private final Tokens tokens;
     private final PasswordRevisions passwords;
@@ -83,7 +86,7 @@ public final class Access {
             }
             return new Caller(session.user(), auth.revision());
         }
-        String name = certifiedName.apply(credentials.connection());
+        String name = credentials.isOfMember() ? ROOT : certifiedName.apply(credentials.connection());
         return name == null ? Caller.NOBODY : new Caller(name, auth.revision());
     }
 

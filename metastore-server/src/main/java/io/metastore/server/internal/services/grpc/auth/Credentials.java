@@ -34,6 +34,10 @@ public final class Credentials {
     private static final Metadata.Key<byte[]> CERTIFIED_NAME =
             Metadata.Key.of("metastore-" + UUID.randomUUID() + "-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
+    /** Marks a call that the member makes with its own authority. Clients cannot forge it either. */
+    private static final Metadata.Key<String> OF_MEMBER =
+            Metadata.Key.of("metastore-" + UUID.randomUUID(), Metadata.ASCII_STRING_MARSHALLER);
+
     static final Credentials NONE = new Credentials(new Metadata(), Attributes.EMPTY);
     private static final Context.Key<Credentials> CURRENT = Context.keyWithDefault("metastore-credentials", NONE);
     private static final String BEARER = "Bearer ";
@@ -133,6 +137,17 @@ public final class Credentials {
     @Nullable
     InetAddress address() {
         return CallOrigin.of(connection, headers).ip();
+    }
+
+    /** Headers for an in-process call that runs as root. Its response must not reach a client. */
+    public static Metadata ofMember() {
+        Metadata headers = new Metadata();
+        headers.put(OF_MEMBER, "true");
+        return headers;
+    }
+
+    boolean isOfMember() {
+        return headers.containsKey(OF_MEMBER);
     }
 
     /**

@@ -99,16 +99,11 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 .exceptionallyCompose(failure -> self.cleanUp(keyOf(leader)::withdrawShared, failure));
     }
 
-    /**
-     * Withdraws the candidate if its client cancelled or the member stops, so that it does not block others. After any
-     * other failure it keeps its position.
-     */
+    /** Withdraws the candidate if the call fails, so that it does not block others. */
     private static CompletableFuture<Void> await(LocalClient self, LockWaiter waiter, LeaderKey leader) {
         QueueKey own = keyOf(leader);
         return waiter.awaitTurn(own)
-                .exceptionallyCompose(failure -> waiter.hasEnded()
-                        ? self.cleanUp(own::withdraw, failure)
-                        : CompletableFuture.failedFuture(failure))
+                .exceptionallyCompose(failure -> self.cleanUp(own::withdraw, failure))
                 .thenAccept(found -> {
                     if (!own.isIn(found)) {
                         throw EtcdError.ELECTION_NOT_LEADER.exception();

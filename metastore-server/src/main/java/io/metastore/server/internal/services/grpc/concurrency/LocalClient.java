@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.metastore.api.EtcdError;
 import io.metastore.api.LockQueue;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeRequest;
@@ -26,6 +27,7 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.internal.remote.CallException;
 import io.metastore.server.internal.replication.Requester;
 import io.metastore.server.internal.services.grpc.auth.Credentials;
 import io.metastore.server.internal.services.grpc.interceptor.AuditInterceptor;
@@ -51,24 +53,30 @@ final class LocalClient {
 
     private final Channel detached;
     private final Channel channel;
+    private final Channel asMember;
 
-    private LocalClient(Channel detached, Channel channel) {
+    private LocalClient(Channel detached, Channel channel, Channel asMember) {
         this.detached = detached;
         this.channel = channel;
+        this.asMember = asMember;
     }
 
     /**
      * Creates a client with the credentials of the current call.
      */
     static LocalClient ofCaller(Channel member) {
-        Metadata headers = Credentials.current().forwarded();
-        AuditInterceptor.tellOrigin(headers);
-        CallTracer.propagate(headers);
-        Channel detached = ClientInterceptors.intercept(member, MetadataUtils.newAttachHeadersInterceptor(headers));
         Metadata origin = new Metadata();
-        RequesterHeader.put(origin, Requester.current());
-        return new LocalClient(
-                detached, ClientInterceptors.intercept(detached, MetadataUtils.newAttachHeadersInterceptor(origin)));
+        AuditInterceptor.tellOrigin(origin);
+        CallTracer.propagate(origin);
+        Channel traced = withHeaders(member, origin);
+        Channel detached = withHeaders(traced, Credentials.current().forwarded());
+        Metadata requester = new Metadata();
+        RequesterHeader.put(requester, Requester.current());
+        return new LocalClient(detached, withHeaders(detached, requester), withHeaders(traced, Credentials.ofMember()));
+    }
+
+    private static Channel withHeaders(Channel channel, Metadata headers) {
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     CompletableFuture<TxnResponse> txn(TxnRequest request) {
@@ -91,12 +99,20 @@ final class LocalClient {
     }
 
     /**
-     * Commits the cleanup of a call that has failed, and then fails with the cause.
+     * Commits the cleanup of a call that has failed, and then fails with the cause. The caller may have lost its token or its
+     * permission while it waited. The member then removes the caller's key itself, as it would when the lease expires.
      */
     <T> CompletableFuture<T> cleanUp(Function<LocalClient, CompletableFuture<Void>> cleanup, Throwable cause) {
-        return cleanup.apply(new LocalClient(detached, detached))
+        return cleanup.apply(new LocalClient(detached, detached, asMember))
+                .exceptionallyCompose(failure -> isUnauthorized(CallException.from(failure))
+                        ? cleanup.apply(new LocalClient(asMember, asMember, asMember))
+                        : CompletableFuture.failedFuture(failure))
                 .handle((gone, alsoFailed) -> null)
                 .thenCompose(done -> CompletableFuture.failedFuture(cause));
+    }
+
+    private static boolean isUnauthorized(CallException failure) {
+        return failure.needsLogin() || failure.error() == EtcdError.PERMISSION_DENIED;
     }
 
     static TxnRequest deleteIfCreatedAt(ByteString key, long revision) {

@@ -151,13 +151,6 @@ final class LockWaiter {
         }
     }
 
-    /** Whether it was cancelled or stopped. */
-    boolean hasEnded() {
-        synchronized (lock) {
-            return cancelled || ended != null;
-        }
-    }
-
     private static final class WaitForDelete implements LocalWatch.Listener {
         private final CompletableFuture<Void> deleted;
         private final CompletableFuture<LocalWatch> watch = new CompletableFuture<>();

@@ -1,5 +1,7 @@
 package io.metastore.server.internal.services.grpc.kv;
 
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangePage;
@@ -47,6 +49,9 @@ final class RangeChunks {
         if (from == null) {
             return ResponseBody.EMPTY;
         }
+        if (query.target() != SortTarget.KEY) {
+            return readSorted(from);
+        }
         RangePage page = store.page(query, from, (int) Math.min(keys, left));
         left -= page.kvs();
         next = page.next();
@@ -56,6 +61,17 @@ final class RangeChunks {
         } else if (bytes > targetBytes * 2L) {
             keys = Math.max(keys / 2, 1);
         }
+        return page.body();
+    }
+
+    /** A sort needs the whole range, so that must fit in one chunk. */
+    private ResponseBody readSorted(Key from) {
+        RangePage page = store.page(query, from, Integer.MAX_VALUE, 2L * targetBytes);
+        if (page.next() != null) {
+            throw EtcdError.RANGE_STREAM_SORTED.exception();
+        }
+        left = 0;
+        next = page.kvs() < count ? from : null;
         return page.body();
     }
 

@@ -192,7 +192,7 @@ public final class RangeStreamCalls {
             try {
                 TxnChecks.check(original);
                 RangeQuery checked = RangeQuery.fromRequest(original);
-                if (!checked.isKeyOrdered()) {
+                if (!checked.hasDefaultOrder()) {
                     throw EtcdError.RANGE_STREAM_SORTED.exception();
                 }
                 if (checked.isFiltered()) {

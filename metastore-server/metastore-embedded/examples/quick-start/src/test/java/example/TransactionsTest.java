@@ -8,7 +8,6 @@ import io.metastore.embedded.client.Lock;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.Txn;
-import io.metastore.embedded.recipes.Claim;
 import io.metastore.embedded.recipes.Counter;
 import io.metastore.embedded.recipes.PeriodicTask;
 import io.metastore.embedded.recipes.PrefixCache;
@@ -85,16 +84,14 @@ class TransactionsTest {
     }
 
     @Test
-    void deadLetter(MetaStoreClient client) throws InterruptedException {
+    void deadLetter(MetaStoreClient client) {
         try (WorkQueue payments = WorkQueue.on(client, "pay/")) {
             client.put("pay/dead/jobs/1", "19.90");
 
-            try (WorkQueue dead = payments.deadLetters();
-                    Claim job = dead.take()) {
-                System.out.println(job.error());
-                job.complete(tx -> payments.add(tx, job.id(), job.valueBytes()));
-            }
+            payments.listDeadLetters().forEach(letter -> System.out.println(letter.id() + ": " + letter.error()));
+            boolean found = payments.replay("1");
 
+            assertTrue(found);
             assertEquals(1, payments.size());
         }
     }

@@ -64,7 +64,7 @@ public final class Claim implements AutoCloseable {
         return Condition.modifiedAt(keys.claim(id()), job.claimRevision());
     }
 
-    Condition jobIsUnchanged() {
+    private Condition jobIsUnchanged() {
         return Condition.modifiedAt(keys.job(id()), job.revision());
     }
 
@@ -86,7 +86,8 @@ public final class Claim implements AutoCloseable {
     /**
      * Deletes the job and applies the function's writes in one {@linkplain MetaStoreClient#transact transaction}.
      *
-     * @return false if nothing was written, because the claim is lost, another client has deleted or replaced the job, or the function has required a false condition
+     * @return false if nothing was written, because the claim is lost, another client has deleted or replaced the job, or the function has required a false condition.
+     *     A dead letter also stays if the function puts nothing because {@code add} has met a known ID.
      */
     public boolean complete(Consumer<Transaction> function) {
         FunctionScope.requireOutside("Claim.complete", "job.complete(tx -> ...) around the other writes");
@@ -105,6 +106,9 @@ public final class Claim implements AutoCloseable {
                     tx.delete(keys.error(id()));
                 }
                 function.accept(tx);
+                if (keys.holdsDeadLetters() && Transactions.onlyDropsJob(tx)) {
+                    throw new RejectedException(Reason.CONDITION_FAILED, "the letter's value would be lost");
+                }
                 Transactions.markCompletesJob(tx);
                 return true;
             });

@@ -6,6 +6,7 @@ import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.transactions.FunctionScope;
+import io.metastore.embedded.internal.transactions.Transactions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -73,12 +74,17 @@ public final class Counter {
     }
 
     /**
-     * Adds a number together with a transaction's other writes, and returns the new value. A transaction that fails leaves no gap. It
-     * must have this counter's namespace.
+     * Adds a number together with a transaction's other writes, and returns the new value. A transaction that fails leaves no gap.
      *
      * @throws RejectedException if the counter would overflow
+     * @throws IllegalArgumentException if the transaction has another namespace than this counter
      */
     public long add(Transaction tx, long delta) {
+        Transactions.requireNamespaceOf(client, tx, "the counter " + key);
+        return addIn(tx, delta);
+    }
+
+    private long addIn(Transaction tx, long delta) {
         try {
             long sum = Math.addExact(tx.getLong(key), delta);
             tx.put(key, sum);
@@ -115,7 +121,7 @@ public final class Counter {
         var _ = tx.getLong(key); // a failed read fails all additions
         for (Addition addition : batch) {
             try {
-                long sum = add(tx, addition.delta());
+                long sum = addIn(tx, addition.delta());
                 responses.add(() -> addition.result().complete(sum));
             } catch (RejectedException overflow) {
                 responses.add(() -> addition.result().completeExceptionally(overflow));

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,7 @@ public final class WorkQueue implements AutoCloseable {
     private static final int DEFAULT_ATTEMPTS = 10;
 
     final QueueKeys keys;
+    final DeadLetters letters;
     final LongAdder failures = new LongAdder();
     final MetaStoreClient client;
     private final Duration ttl;
@@ -53,6 +55,7 @@ public final class WorkQueue implements AutoCloseable {
         }
         this.client = client;
         this.keys = new QueueKeys(Recipe.requireName(prefix));
+        this.letters = new DeadLetters(client, keys);
         this.ttl = ttl;
     }
 
@@ -70,6 +73,7 @@ public final class WorkQueue implements AutoCloseable {
      * Adds a job exactly once, and returns its new ID.
      *
      * @throws QueueFullException if the store is nearly full
+     * @throws RejectedException if the job is too large to become a dead letter, which takes about 5 KiB more than its value
      */
     public String add(String value) {
         return add(value.getBytes(UTF_8));
@@ -96,10 +100,11 @@ public final class WorkQueue implements AutoCloseable {
     }
 
     /**
-     * Adds a job together with a transaction's other writes. The transaction must have this queue's namespace. It fails with
-     * {@link QueueFullException} if the store is nearly full, unless it completes a job.
+     * Adds a job together with a transaction's other writes. The transaction fails with {@link QueueFullException} if the store is
+     * nearly full, unless it completes a job.
      *
-     * @return false if the queue has a job with this ID, which stays as it is
+     * @return false if the queue has a job with this ID, also a running one. That job stays as it is, and this value is dropped.
+     * @throws IllegalArgumentException if the transaction has another namespace than this queue
      */
     public boolean add(Transaction tx, String id, String value) {
         return add(tx, id, value.getBytes(UTF_8));
@@ -117,7 +122,9 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Like {@link #add(Transaction, String, String, Duration)}. */
     public boolean add(Transaction tx, String id, byte[] value, Duration delay) {
+        Transactions.requireNamespaceOf(client, tx, "the queue " + keys.prefix());
         if (tx.get(keys.job(id)).isPresent()) {
+            Transactions.markDropsJob(tx);
             return false;
         }
         put(tx, id, value, delay);
@@ -129,6 +136,7 @@ public final class WorkQueue implements AutoCloseable {
         if (delay.compareTo(Duration.ZERO) > 0) {
             tx.put(keys.state(id), JobState.delayedBy(delay).format());
         }
+        letters.requireRoomToMove(tx, id, value);
         Transactions.markAddsJob(tx);
     }
 
@@ -160,6 +168,21 @@ public final class WorkQueue implements AutoCloseable {
     /** Opens the queue of the jobs that have used up their attempts, at this prefix and {@code dead/}. The caller must close it. */
     public WorkQueue deadLetters() {
         return new WorkQueue(client, keys.deadLetters().prefix(), ttl);
+    }
+
+    /** Lists the dead letters of one revision, in the order of their IDs. The stream reads them in pages, and needs no closing. */
+    public Stream<DeadLetter> listDeadLetters() {
+        return letters.list();
+    }
+
+    /**
+     * Moves a dead letter to the end of this queue, as a job without attempts.
+     *
+     * @return false if there is no letter with this ID
+     * @throws RejectedException with the reason {@code CONDITION_FAILED} if the queue has a job with this ID. Both stay as they are.
+     */
+    public boolean replay(String id) {
+        return letters.replay(requireNonNull(id, "id"));
     }
 
     /** Counts the jobs that are not completed, including the claimed and the delayed ones. */
@@ -203,7 +226,7 @@ public final class WorkQueue implements AutoCloseable {
                 addMeter(
                         Kind.GAUGE,
                         "oldest_job_seconds",
-                        "How long this consumer has known the oldest job that is due.",
+                        "How long the oldest job has been due, as far as this consumer has seen.",
                         known -> known.view.oldestAgeMillis() / 1000.0),
                 addMeter(
                         Kind.GAUGE,

@@ -144,7 +144,7 @@ public final class Workers implements AutoCloseable {
     private void bury(Claim job, String error, @Nullable Throwable cause) {
         var _ = Thread.interrupted();
         try {
-            if (new DeadLetterMove(queue.client, queue.keys, job, error).run()) {
+            if (queue.letters.add(job, error)) {
                 // Closing an open claim counts it.
                 queue.failures.add(job.attempt() == maxAttempts && !job.isOpen() ? 1 : 0);
                 LOG.error(

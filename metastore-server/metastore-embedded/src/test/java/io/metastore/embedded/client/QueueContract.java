@@ -1,14 +1,21 @@
 package io.metastore.embedded.client;
 
+import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.google.common.collect.Lists;
 import io.metastore.embedded.Checks;
+import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.recipes.Claim;
+import io.metastore.embedded.recipes.Counter;
+import io.metastore.embedded.recipes.DeadLetter;
 import io.metastore.embedded.recipes.WorkQueue;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 abstract class QueueContract {
@@ -94,6 +101,88 @@ abstract class QueueContract {
 
         assertThat(client.get("ran")).isEmpty();
         assertThat(client.scan("q/dead/jobs/")).extracting(KeyValue::value).containsExactly("earlier", "fatal");
+    }
+
+    @Test
+    void deadLettersAreListedWithTheirErrorsAndReplayedById() throws Exception {
+        List<String> ids = IntStream.range(100, 250).mapToObj(Integer::toString).toList();
+        for (List<String> some : Lists.partition(ids, 50)) {
+            client.transact(tx -> {
+                some.forEach(id -> tx.put("q/dead/jobs/" + id, "value" + id));
+                some.forEach(id -> tx.put("q/dead/errors/" + id, "error" + id));
+                return null;
+            });
+        }
+        client.put("q/dead/jobs/without-error", "");
+        Checks.putBytes(backend.endpoint(), "q/dead/jobs/\u0080");
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG)) {
+            List<DeadLetter> letters = queue.listDeadLetters().toList();
+            assertThat(letters.getLast().error()).isEmpty();
+            assertThat(letters.subList(0, letters.size() - 1))
+                    .allMatch(letter -> letter.value().equals("value" + letter.id())
+                            && letter.error().equals("error" + letter.id()))
+                    .extracting(DeadLetter::id)
+                    .isEqualTo(ids);
+
+            assertThat(queue.replay("100")).isTrue();
+
+            assertThat(queue.replay("100")).isFalse();
+            assertThat(client.get("q/dead/errors/100")).isEmpty();
+            try (Claim job = queue.take()) {
+                assertThat(job).extracting(Claim::id, Claim::value, Claim::attempt).containsExactly("100", "value100", 1);
+            }
+        }
+    }
+
+    @Test
+    void letterWhoseIdIsTakenStays() throws Exception {
+        client.commit(Txn.of(Op.put("q/dead/jobs/1", "January"), Op.put("q/jobs/1", "February")));
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG);
+                WorkQueue dead = queue.deadLetters();
+                Claim letter = dead.take()) {
+            assertRejected(Reason.CONDITION_FAILED, () -> queue.replay("1"));
+            assertThat(letter.complete(tx -> queue.add(tx, "1", letter.value()))).isFalse();
+            assertThat(queue.listDeadLetters()).extracting(DeadLetter::value).containsExactly("January");
+
+            assertThat(letter.complete(tx -> {
+                        if (!queue.add(tx, "1", letter.value())) {
+                            queue.add(tx, "2", letter.value());
+                        }
+                    }))
+                    .isTrue();
+        }
+        assertThat(client.scan("q/jobs/")).extracting(KeyValue::value).containsExactly("February", "January");
+    }
+
+    @Test
+    void largeJobNeedsRoomForItsMoveAlsoAfterAConflict() {
+        WorkQueue queue = WorkQueue.on(client, "q/");
+        assertRejected(Reason.INVALID_REQUEST, () -> queue.add(new byte[(3 << 19) - 2000]));
+
+        client.transact(tx -> {
+            if (tx.get("read").isEmpty()) {
+                Checks.elsewhere(() -> client.put("read", ""));
+            }
+            return queue.add(tx, "1", new byte[(3 << 19) - 5000]);
+        });
+
+        assertThat(queue.size()).isOne();
+    }
+
+    @Test
+    void transactionOfAnotherNamespaceIsRefused() {
+        MetaStoreClient tenant = client.withNamespace("tenant/");
+        WorkQueue queue = WorkQueue.on(client, "q/");
+        Counter counter = Counter.on(tenant, "n");
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> tenant.transact(tx -> queue.add(tx, "1", "")))
+                .withMessage("the queue q/ has the namespace \"\", but the transaction has \"tenant/\"");
+        assertThatIllegalArgumentException().isThrownBy(() -> client.transact(counter::increment));
+
+        assertThat(client.scan("")).isEmpty();
+        assertThat(client.withNamespace("ten").withNamespace("ant/").<Long>transact(counter::increment))
+                .isOne();
     }
 
     @Test

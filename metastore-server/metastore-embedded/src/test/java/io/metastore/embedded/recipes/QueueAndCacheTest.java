@@ -3,6 +3,7 @@ package io.metastore.embedded.recipes;
 import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.metastore.embedded.Checks;
@@ -16,6 +17,7 @@ import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.QueueFullException;
 import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.client.Txn;
+import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
 import io.metastore.embedded.testing.TestCluster;
 import java.net.URI;
@@ -161,45 +163,34 @@ class QueueAndCacheTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "q/, 0, ''",
-        "a/long/prefix/for/the/queue/of/a/service/, 0, ''",
-        "q/, 400, 'java.lang.IllegalStateException: expected by the test'",
-        "q/dead/, 400, 'java.lang.IllegalStateException: expected by the test'"
-    })
-    void largeJobMovesToTheDeadLettersInOneRevisionAndLeavesNothing(String prefix, int room, String errorStart)
-            throws Exception {
+    @CsvSource({"q/, 1", "q/dead/, 1", "a/long/prefix/for/the/queue/of/a/service/, 2000"})
+    void largestJobMovesToTheDeadLettersWithItsErrorAndBack(String prefix, int idChars) throws Throwable {
+        String id = "i".repeat(idChars);
+        String error = "\u20ac".repeat(2000);
         try (WorkQueue queue = WorkQueue.on(client, prefix, LONG)) {
-            int bytes = 3 << 19; // the request limit
-            while (catchThrowable(addOf(queue, bytes)) != null) {
-                bytes -= 16;
+            int accepted = 0;
+            for (int step = 1 << 20; step > 0; step /= 2) {
+                accepted += catchThrowable(addOf(queue, id, accepted + step)) == null ? step : 0;
+                client.delete(prefix + "jobs/" + id);
             }
-            KeyValue largest =
-                    client.scan(prefix + "jobs/").stream().findFirst().orElseThrow();
-            String id = largest.key().substring((prefix + "jobs/").length());
-            client.put(largest.key(), new byte[bytes - room]);
-            if (prefix.endsWith("dead/")) {
-                client.put(prefix + "errors/" + id, "an earlier error");
-            }
-            queue.consume(1, 1, job -> {
-                throw new IllegalStateException("expected by the test ".repeat(50));
-            });
-            await(() -> Stream.of("jobs/", "claims/", "state/")
-                    .allMatch(part -> client.count(Query.prefix(prefix + part)) == 0));
+            int bytes = accepted;
+            assertThat(bytes).isGreaterThan((3 << 19) - 5000 - 10 * (prefix.length() + idChars));
+            assertThatThrownBy(addOf(queue, id, bytes + 100)).hasMessageContaining("request is too large");
+            addOf(queue, id, bytes - 8).call(); // revisions and markers vary by a few bytes
+            client.put(prefix + "dead/jobs/" + id, "an earlier letter");
 
-            KeyValue stored =
-                    client.scan(prefix + "dead/jobs/" + id).stream().findFirst().orElseThrow();
-            long moved = stored.createRevision();
-            assertThat(client.count(Query.key(largest.key()).atRevision(moved))).isZero();
-            assertThat(client.scan(prefix + "errors/")).isEmpty();
-            try (WorkQueue dead = queue.deadLetters();
-                    Claim letter = dead.take()) {
-                assertThat(letter.valueBytes().length).isEqualTo(bytes - room);
-                assertThat(letter.error().orElse("")).startsWith(errorStart);
-                // Without an error, the move could not check that the job's own ID was free.
-                assertThat(letter.id().equals(id)).isEqualTo(letter.error().isPresent());
-                assertThat(dead.size()).isOne();
+            try (Workers _ = queue.consume(1, 1, job -> {
+                throw new IllegalStateException(error);
+            })) {
+                await(() -> Stream.of("jobs/", "claims/", "state/")
+                        .allMatch(part -> client.count(Query.prefix(prefix + part)) == 0));
             }
+
+            DeadLetter letter = queue.listDeadLetters().toList().getLast();
+            assertThat(letter.id()).startsWith(id + "-");
+            assertThat(letter.valueBytes().length).isEqualTo(bytes - 8);
+            assertThat(letter.error()).hasSize(1000);
+            assertThat(queue.replay(letter.id())).isTrue();
         }
     }
 
@@ -219,8 +210,29 @@ class QueueAndCacheTest {
         assertThat(client.scan("q/dead/")).isEmpty();
     }
 
-    private static ThrowingCallable addOf(WorkQueue queue, int bytes) {
-        return () -> queue.add(new byte[bytes]);
+    private ThrowingCallable addOf(WorkQueue queue, String id, int bytes) {
+        return () -> client.transact(tx -> queue.add(tx, id, new byte[bytes]));
+    }
+
+    @Test
+    void ageOfAJobCountsFromWhenItIsDue() throws Exception {
+        QueueView view = new QueueView(new QueueKeys("q/"));
+        BlockingQueue<List<WatchEvent>> revisions = new LinkedBlockingQueue<>();
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG);
+                Watch _ = client.watchPrefixRevisions("q/", 0, revisions::add)) {
+            long due = System.currentTimeMillis() + 500;
+            queue.add("later", Duration.ofMillis(500));
+            view.apply(revisions.take());
+            try (Claim job = queue.take()) {
+                await(() -> revisions.stream()
+                        .flatMap(List::stream)
+                        .anyMatch(event -> event.revision() == job.fencingToken()));
+                revisions.forEach(view::apply);
+
+                await(() -> view.oldestAgeMillis() > 0);
+                assertThat(view.oldestAgeMillis()).isLessThanOrEqualTo(System.currentTimeMillis() - due);
+            }
+        }
     }
 
     @Test

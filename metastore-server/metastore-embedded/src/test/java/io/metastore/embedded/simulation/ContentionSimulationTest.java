@@ -158,8 +158,8 @@ class ContentionSimulationTest {
         inParallel(1000, caller -> client.transact(tx -> add(tx, "key" + caller, 1)));
 
         // The faults may have left a few.
-        assertThat(store.all().stream().filter(entry -> Reserved.isMarker(entry.getKey())))
-                .hasSizeBetween(1, 520);
+        assertThat(store.all().stream().filter(entry -> Reserved.isMarker(entry.getKey())).count())
+                .isBetween(1L, 520L);
     }
 
     /** Returns clients whose calls have met faults, and have all ended since. */

@@ -21,6 +21,7 @@ import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.keys.Keys;
 import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.keys.Namespace;
 import io.metastore.embedded.internal.keys.ScanPage;
 import io.metastore.embedded.internal.keys.StoredKeyValue;
 import java.util.ArrayList;
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Records the reads and writes of one run of a transaction's function. The first read fixes the revision of all others. */
 final class Attempt implements Transaction {
+    /** A request of this size is assumed to fit any server's limit, so that small ones need no padding. */
+    private static final int ALWAYS_ACCEPTED_BYTES = 12 * 1024;
+
     private final KvCalls kv;
     private final Map<String, Optional<KeyValue>> reads = new HashMap<>();
     private final Set<String> prefixes = new HashSet<>();
@@ -52,6 +56,13 @@ final class Attempt implements Transaction {
 
     /** See {@link Transactions#markAddsJob}. */
     boolean addsJob;
+
+    /** See {@link Transactions#markDropsJob}. */
+    boolean dropsJob;
+
+    // The request is padded to this size, with a key that starts like this one.
+    private long minRequestBytes;
+    private ByteString paddedKey = ByteString.EMPTY;
 
     /** @param revision 0 for the latest */
     Attempt(KvCalls kv, long revision) {
@@ -217,7 +228,34 @@ final class Attempt implements Transaction {
     TxnRequest.Builder request() {
         List<Condition> conditions = unchanged();
         conditions.addAll(required);
-        return kv.request(new Txn(conditions, List.of(), List.of())).addAllSuccess(operations());
+        TxnRequest.Builder request =
+                kv.request(new Txn(conditions, List.of(), List.of())).addAllSuccess(operations());
+        return minRequestBytes > ALWAYS_ACCEPTED_BYTES ? pad(request) : request;
+    }
+
+    /** See {@link Transactions#requireRoom}. */
+    void requireRoom(String key, int copies, long otherBytes) {
+        paddedKey = kv.namespace().encode(key);
+        minRequestBytes = Math.max(minRequestBytes, (long) copies * paddedKey.size() + otherBytes);
+    }
+
+    /**
+     * Only the server knows its limit. The padding deletes a key that is not UTF-8, and so is none of a recipe's. In the failure branch it
+     * counts towards no limit of operations, and it needs no further permission.
+     */
+    private TxnRequest.Builder pad(TxnRequest.Builder request) {
+        long missing = minRequestBytes - request.build().getSerializedSize() - paddedKey.size();
+        if (missing <= 0) {
+            return request;
+        }
+        byte[] padding = new byte[Math.toIntExact(missing)];
+        Arrays.fill(padding, (byte) 0xff);
+        Keys absent = new Keys(paddedKey.concat(ByteString.copyFrom(padding)), ByteString.EMPTY);
+        return request.addFailure(RequestOp.newBuilder().setRequestDeleteRange(absent.delete()));
+    }
+
+    Namespace namespace() {
+        return kv.namespace();
     }
 
     /** The conditions that are true if no read is outdated. A prefix's own condition cannot notice a deleted key. */

@@ -4,6 +4,7 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import com.google.protobuf.ByteString;
+import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.leases.Leases;
@@ -42,6 +43,42 @@ public final class Transactions {
         } finally {
             running.decrementAndGet();
         }
+    }
+
+    /** Rejects a transaction in which the keys of a recipe would be other keys than through its client. Sends no request. */
+    public static void requireNamespaceOf(MetaStoreClient client, Transaction tx, String recipe) {
+        if (tx instanceof Attempt given) {
+            // An empty transaction shows the namespace, also through an application's decorator of the client.
+            client.transact(empty -> {
+                if (empty instanceof Attempt own && !own.namespace().equals(given.namespace())) {
+                    throw new IllegalArgumentException("%s has the namespace \"%s\", but the transaction has \"%s\""
+                            .formatted(
+                                    recipe,
+                                    own.namespace().root().toStringUtf8(),
+                                    given.namespace().root().toStringUtf8()));
+                }
+                return true;
+            });
+        }
+    }
+
+    /** Makes the server refuse the transaction unless it accepts a request with so many copies of this key, and so many other bytes. */
+    public static void requireRoom(Transaction tx, String key, int copies, long otherBytes) {
+        if (tx instanceof Attempt attempt) {
+            attempt.requireRoom(key, copies, otherBytes);
+        }
+    }
+
+    /** Records that a job was not added, because its ID is known. */
+    public static void markDropsJob(Transaction tx) {
+        if (tx instanceof Attempt attempt) {
+            attempt.dropsJob = true;
+        }
+    }
+
+    /** Whether the transaction has dropped a job, and has put its value nowhere else either. */
+    public static boolean onlyDropsJob(Transaction tx) {
+        return tx instanceof Attempt attempt && attempt.dropsJob && !attempt.hasPut();
     }
 
     /** Makes the transaction fail with {@link io.metastore.embedded.client.QueueFullException} if the store is nearly full. */

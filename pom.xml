@@ -652,8 +652,8 @@
                     <goal>test</goal>
                   </goals>
                   <configuration>
-                    <test>SimulatorTest,BootstrapSimulationTest,RecoverySimulationTest,LivenessTest</test>
-                    <groups>long</groups>
+                    <test>SimulatorTest,BootstrapSimulationTest,RecoverySimulationTest,LivenessTest,TransactSimulationTest,ContentionSimulationTest,QueueSimulationTest</test>
+                    <groups>any() | none()</groups>
                     <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
                     <reportNameSuffix>simulators</reportNameSuffix>
                     <systemPropertyVariables>
@@ -661,6 +661,9 @@
                       <bootstrap.sequences>100000</bootstrap.sequences>
                       <recovery.sequences>5000</recovery.sequences>
                       <liveness.seeds>30</liveness.seeds>
+                      <transact.seeds>1000</transact.seeds>
+                      <contention.seeds>20</contention.seeds>
+                      <queue.seeds>40</queue.seeds>
                     </systemPropertyVariables>
                   </configuration>
                 </execution>

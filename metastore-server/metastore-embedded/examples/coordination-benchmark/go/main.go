@@ -1,5 +1,5 @@
 // Command recipes runs one workload of CoordinationBenchmark with etcd's STM or queue.
-// It prints the operations per second and the number that failed.
+// It prints the operations per second, the number that failed, and the nanoseconds of the longest.
 package main
 
 import (
@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -81,19 +82,22 @@ func main() {
 
 	var started, done, failed atomic.Int64
 	var running sync.WaitGroup
+	longest := make([]time.Duration, *workers)
 	start := time.Now()
 	for worker := range *workers {
 		operation := operations[worker%len(operations)]
 		running.Go(func() {
 			for started.Add(1) <= *count || (*count < 0 && time.Since(start) < *duration) {
+				called := time.Now()
 				if operation() == nil {
 					done.Add(1)
 				} else {
 					failed.Add(1)
 				}
+				longest[worker] = max(longest[worker], time.Since(called))
 			}
 		})
 	}
 	running.Wait()
-	fmt.Println(float64(done.Load())/time.Since(start).Seconds(), failed.Load())
+	fmt.Println(float64(done.Load())/time.Since(start).Seconds(), failed.Load(), slices.Max(longest).Nanoseconds())
 }

@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -62,7 +63,7 @@ public final class CoordinationBenchmark {
         boolean run(int worker) throws Exception;
     }
 
-    private record Result(double perSecond, long failed) {}
+    private record Result(double perSecond, long failed, long longestNanos) {}
 
     private interface Workload {
         Result run(int workers, int seconds) throws Exception;
@@ -181,12 +182,13 @@ public final class CoordinationBenchmark {
                     rounds.stream().mapToDouble(Result::perSecond).sorted().toArray();
             System.out.printf(
                     Locale.ROOT,
-                    "%-26s %2d workers: %,7.0f per second (%,.0f..%,.0f), %d failed%n",
+                    "%-26s %2d workers: %,7.0f per second (%,.0f..%,.0f), longest wait %,.0f ms, %d failed%n",
                     name,
                     workers,
                     rates[ROUNDS / 2],
                     rates[0],
                     rates[ROUNDS - 1],
+                    rounds.stream().mapToLong(Result::longestNanos).max().orElseThrow() / 1e6,
                     rounds.stream().mapToLong(Result::failed).sum());
         });
     }
@@ -206,17 +208,20 @@ public final class CoordinationBenchmark {
         return (workers, seconds) -> {
             LongAdder done = new LongAdder();
             LongAdder failed = new LongAdder();
+            LongAccumulator longest = new LongAccumulator(Math::max, 0);
             long start = System.nanoTime();
             List<Thread> threads = new ArrayList<>();
             for (int i = 0; i < workers; i++) {
                 int worker = i;
                 threads.add(new Thread(() -> {
                     while (System.nanoTime() - start < seconds * 1_000_000_000L) {
+                        long called = System.nanoTime();
                         try {
                             (operation.run(worker) ? done : failed).increment();
                         } catch (Exception failure) {
                             failed.increment();
                         }
+                        longest.accumulate(System.nanoTime() - called);
                     }
                 }));
             }
@@ -224,7 +229,7 @@ public final class CoordinationBenchmark {
             for (Thread thread : threads) {
                 thread.join();
             }
-            return new Result(done.sum() * 1e9 / (System.nanoTime() - start), failed.sum());
+            return new Result(done.sum() * 1e9 / (System.nanoTime() - start), failed.sum(), longest.get());
         };
     }
 
@@ -238,7 +243,7 @@ public final class CoordinationBenchmark {
             command.addAll(List.of(flags));
             command.add(name);
             String[] figures = output(command.toArray(String[]::new)).strip().split(" ");
-            return new Result(Double.parseDouble(figures[0]), Long.parseLong(figures[1]));
+            return new Result(Double.parseDouble(figures[0]), Long.parseLong(figures[1]), Long.parseLong(figures[2]));
         };
     }
 

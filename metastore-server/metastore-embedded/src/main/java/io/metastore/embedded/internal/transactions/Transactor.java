@@ -53,8 +53,8 @@ final class Transactor {
     /** The start of the first request that failed or met a conflict. The timeout counts from there. */
     private @Nullable Long troubleNanos;
 
-    /** When this transaction first got its turns. */
-    private @Nullable Long firstTurnNanos;
+    /** When a run first failed although this transaction had its turns. */
+    private @Nullable Long firstLossNanos;
 
     /** The limit of the last pause after a conflict, in durations of a commit. */
     private long backoffCommits = 1;
@@ -238,10 +238,14 @@ final class Transactor {
         sleep(Duration.ofNanos(Math.min(ThreadLocalRandom.current().nextLong(limit + 1), Math.max(0, nanosLeft()))));
     }
 
-    /** A transaction keeps its place through a few losses. After that it must not hold up the others, and queues again for each run. */
+    /**
+     * A transaction keeps its turns through its first loss, which a commit in flight of this client can cause, and for a short time
+     * after it. From then on it must not hold up the others, and queues again for each run.
+     */
     private void sleep(Duration pause) {
-        if (firstTurnNanos != null
-                && System.nanoTime() - firstTurnNanos + pause.toNanos() > timeoutNanos / TURN_SLICES) {
+        if (firstLossNanos == null) {
+            firstLossNanos = turns.isEmpty() ? null : System.nanoTime();
+        } else if (System.nanoTime() - firstLossNanos + pause.toNanos() > timeoutNanos / TURN_SLICES) {
             releaseTurns();
         }
         try {
@@ -283,13 +287,12 @@ final class Transactor {
                         turns.add(turn);
                     }
                     long progress = shared.progressNanos;
-                    if (firstTurnNanos == null && progress - requireNonNull(troubleNanos) > 0) {
+                    if (firstLossNanos == null && progress - requireNonNull(troubleNanos) > 0) {
                         troubleNanos = progress;
                     }
                     requireTime(progress, conflicts());
                 } while (!taken);
             }
-            firstTurnNanos = requireNonNullElse(firstTurnNanos, System.nanoTime());
         } catch (InterruptedException interrupted) {
             throw Errors.withoutEffect(Futures.interrupted(interrupted));
         }

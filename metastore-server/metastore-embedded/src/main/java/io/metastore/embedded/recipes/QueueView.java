@@ -152,7 +152,8 @@ final class QueueView {
                 slot.claimLease = entry == null ? 0 : entry.leaseId();
             });
         } else if (key.startsWith(keys.state(""))) {
-            JobState stored = entry == null ? JobState.NEW : JobState.parse(entry.value()).withRetryLimited();
+            JobState stored =
+                    entry == null ? JobState.NEW : JobState.parse(entry.value()).withRetryLimited();
             update(key.substring(keys.state("").length()), slot -> slot.setState(written, stored));
         } else if (key.startsWith(keys.line() + "/")) {
             String suffix = key.substring(keys.line().length() + 1);

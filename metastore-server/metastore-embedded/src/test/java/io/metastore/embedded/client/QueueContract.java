@@ -129,7 +129,9 @@ abstract class QueueContract {
             assertThat(queue.replay("100")).isFalse();
             assertThat(client.get("q/dead/errors/100")).isEmpty();
             try (Claim job = queue.take()) {
-                assertThat(job).extracting(Claim::id, Claim::value, Claim::attempt).containsExactly("100", "value100", 1);
+                assertThat(job)
+                        .extracting(Claim::id, Claim::value, Claim::attempt)
+                        .containsExactly("100", "value100", 1);
             }
         }
     }
@@ -141,7 +143,8 @@ abstract class QueueContract {
                 WorkQueue dead = queue.deadLetters();
                 Claim letter = dead.take()) {
             assertRejected(Reason.CONDITION_FAILED, () -> queue.replay("1"));
-            assertThat(letter.complete(tx -> queue.add(tx, "1", letter.value()))).isFalse();
+            assertThat(letter.complete(tx -> queue.add(tx, "1", letter.value())))
+                    .isFalse();
             assertThat(queue.listDeadLetters()).extracting(DeadLetter::value).containsExactly("January");
 
             assertThat(letter.complete(tx -> {

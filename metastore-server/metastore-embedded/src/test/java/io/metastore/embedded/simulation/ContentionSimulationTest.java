@@ -110,7 +110,8 @@ class ContentionSimulationTest {
         AtomicInteger mostLossesInOneCall = new AtomicInteger();
 
         Future<?> loser = threads.submit(() -> assertRejected(
-                Reason.UNAVAILABLE, () -> client.withTimeout(SHORT_TIMEOUT).transact(tx -> {
+                Reason.UNAVAILABLE,
+                () -> client.withTimeout(SHORT_TIMEOUT).transact(tx -> {
                     add(tx, "shared", tx.getLong("rate"));
                     Checks.elsewhere(() -> clients.getLast().transact(rival -> add(rival, "rate", 1)));
                     return losses.incrementAndGet();
@@ -158,7 +159,9 @@ class ContentionSimulationTest {
         inParallel(1000, caller -> client.transact(tx -> add(tx, "key" + caller, 1)));
 
         // The faults may have left a few.
-        assertThat(store.all().stream().filter(entry -> Reserved.isMarker(entry.getKey())).count())
+        assertThat(store.all().stream()
+                        .filter(entry -> Reserved.isMarker(entry.getKey()))
+                        .count())
                 .isBetween(1L, 520L);
     }
 
@@ -211,9 +214,9 @@ class ContentionSimulationTest {
     private void inParallel(int callers, Caller caller) throws Exception {
         for (Future<?> call : IntStream.range(0, callers)
                 .mapToObj(index -> threads.submit(() -> {
- caller.run(index);
- return index;
-}))
+                    caller.run(index);
+                    return index;
+                }))
                 .toList()) {
             call.get();
         }

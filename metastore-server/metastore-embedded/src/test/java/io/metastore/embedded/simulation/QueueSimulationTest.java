@@ -191,12 +191,13 @@ class QueueSimulationTest {
                 () -> {});
         network.heal();
         WorkQueue producer = WorkQueue.on(direct, "q/");
-        for (List<Integer> ids : Lists.partition(IntStream.range(0, BACKLOG).boxed().toList(), 50)) {
+        for (List<Integer> ids :
+                Lists.partition(IntStream.range(0, BACKLOG).boxed().toList(), 50)) {
             direct.transact(tx -> ids.stream().allMatch(id -> producer.add(tx, "later" + id, "", Duration.ofDays(1))));
         }
         try (ClientRuntime runtime = new ClientRuntime()) {
-            List<WorkQueue> queues = Stream.generate(() ->
-                            WorkQueue.on(network.connect(runtime, channel).withNamespace(namespace), "q/"))
+            List<WorkQueue> queues = Stream.generate(
+                            () -> WorkQueue.on(network.connect(runtime, channel).withNamespace(namespace), "q/"))
                     .limit(CLIENTS)
                     .toList();
             queues.forEach(queue -> queue.consume(2, job -> {}));

@@ -1,6 +1,5 @@
 package io.metastore.server.config;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -21,32 +20,45 @@ final class DroppedSettings {
 
     /** Returns an error for each such setting in an entry that is not read, at any depth. */
     static List<String> inIgnored(String key, @Nullable Object value) {
-        List<String> problems = new ArrayList<>();
-        settingFor(key, value)
-                .ifPresentOrElse(
-                        name -> problems.add(
-                                name.equals(key)
-                                        ? key + " is not read here: move it to its place in the first YAML document"
-                                        : "%s: unknown key; write it as %s".formatted(key, name)),
-                        () -> entriesOf(value)
-                                .forEach((inner, setting) ->
-                                        problems.addAll(inIgnored(String.valueOf(inner), setting))));
-        return problems;
+        Optional<String> setting = settingFor(key, value);
+        if (setting.isPresent()) {
+            return List.of(
+                    setting.get().equals(key)
+                            ? key + " is not read here: move it to its place in the first YAML document"
+                            : "%s: unknown key; write it as %s".formatted(key, setting.get()));
+        }
+        if (value instanceof YamlFile.Anchored) {
+            return List.of();
+        }
+        // Another tool's section of the file may have keys such as cert-file.
+        return entriesOf(value).entrySet().stream()
+                .filter(entry -> entry.getValue() instanceof Map || isOwn(String.valueOf(entry.getKey())))
+                .flatMap(entry -> inIgnored(String.valueOf(entry.getKey()), entry.getValue()).stream())
+                .toList();
     }
 
-    /** Returns an error if the later value replaces such a setting with another. */
+    /** Returns an error if the later value drops such a setting. As in etcd, it may change a single key of etcd's. */
     static Optional<String> inRepeated(YamlFile.Repetition repeated) {
-        boolean drops = repeated.earlier() instanceof Map<?, ?> block
-                ? block.entrySet().stream()
-                        .anyMatch(entry -> !ConfigFile.isOff(entry.getValue())
-                                && !Objects.equals(
-                                        entry.getValue(),
-                                        entriesOf(repeated.later()).get(entry.getKey())))
-                : !repeated.earlier().equals(repeated.later());
+        boolean drops;
+        if (repeated.earlier() instanceof Map<?, ?> block) {
+            Map<?, ?> later = entriesOf(repeated.later());
+            drops = block.entrySet().stream()
+                    .anyMatch(entry -> !ConfigFile.isOff(entry.getValue())
+                            && !Objects.equals(entry.getValue(), later.get(entry.getKey())));
+        } else {
+            drops = isOwn(repeated.key())
+                    ? !repeated.earlier().equals(repeated.later())
+                    : ConfigFile.isOff(repeated.later());
+        }
         return settingFor(repeated.key(), repeated.earlier())
                 .filter(name -> drops)
                 .map(name -> "line %s repeats %s, which would drop its earlier setting: write the key once"
                         .formatted(repeated.line(), repeated.key()));
+    }
+
+    private static boolean isOwn(String key) {
+        Flag flag = FLAGS.get(lettersOf(key));
+        return flag != null && flag.isOwn();
     }
 
     /** Returns the key of the setting that this entry is meant for, if it must not be dropped. */

@@ -70,6 +70,11 @@ final class YamlFile {
         }
     }
 
+    /** A mapping with an anchor. An alias can use it, even if its own key is unknown. */
+    static final class Anchored extends LinkedHashMap<Object, @Nullable Object> {
+        private static final long serialVersionUID = 1;
+    }
+
     /** A key that a mapping has twice, in any letter case. The line is that of the later one. */
     record Repetition(
             String key, int line, Object earlier, @Nullable Object later) {}
@@ -140,7 +145,7 @@ final class YamlFile {
 
     /** The last occurrence of a key wins, whether it is written out or merged. */
     private Map<Object, @Nullable Object> mapping(MappingNode node, int depth) {
-        Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
+        Map<Object, @Nullable Object> entries = node.getAnchor().isPresent() ? new Anchored() : new LinkedHashMap<>();
         Map<String, @Nullable Object> written = new HashMap<>();
         for (NodeTuple entry : node.getValue()) {
             if (!(entry.getKeyNode() instanceof ScalarNode key)) {

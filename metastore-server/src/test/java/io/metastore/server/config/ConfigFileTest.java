@@ -99,6 +99,9 @@ class ConfigFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            x: &x {backup-dir: /b};<<: *x                     | --backup-dir=/b
+            x: &x {cert-file: c};client-transport-security: *x | --cert-file=c
+            agent: {cert-file: c};bcrypt-cost: 5;bcrypt-cost: 6 | --bcrypt-cost=6
             name: a;name: b                                   | --name=b
             data_dir: /d;client_cert_auth: false;backup_dir:  | ''
             backup-dir: "";backup-dir: /b;backup-dir: /b      | --backup-dir=/b

@@ -8,7 +8,6 @@ import io.metastore.raft.RaftNode;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
-import io.metastore.server.internal.features.backup.Origin;
 import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.PeerStatus;
@@ -41,7 +40,7 @@ public final class TimelineDriver {
     private final StateMachine state;
     private final long self;
     private final TimelineKeeper keeper;
-    private final long digest;
+    private volatile long digest;
 
     /** Confined to the worker's jobs. */
     private String loggedFailure = "";
@@ -56,7 +55,6 @@ public final class TimelineDriver {
             throws StartException {
         this.state = state;
         this.self = bootstrap.identity().memberId();
-        this.digest = Origin.digestIn(data.directory().resolve("member"));
         TimelineFile file = new TimelineFile(data.history());
         TimelineKeeper.Start start = new TimelineKeeper.Start(
                 !bootstrap.founders().isEmpty(),
@@ -73,7 +71,12 @@ public final class TimelineDriver {
         return keeper.claim();
     }
 
-    /** Like {@link #claim}, with the digest that keeps members apart which were restored from different files. */
+    /** Sets the digest that keeps members apart which were restored from different data. Must run before peers can connect. */
+    public void restoredFrom(long snapshotDigest) {
+        digest = snapshotDigest;
+    }
+
+    /** Like {@link #claim}, with the digest. */
     @Nullable
     TimelineClaim claimForHandshake() {
         TimelineClaim now = claim();

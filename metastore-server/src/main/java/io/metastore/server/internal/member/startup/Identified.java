@@ -5,6 +5,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
+import io.metastore.server.internal.features.backup.Origin;
 import io.metastore.server.internal.features.etcdimport.ImportQuorum;
 import io.metastore.server.internal.member.Bootstrap;
 import io.metastore.server.internal.member.BootstrapDriver;
@@ -86,6 +87,7 @@ final class Identified {
             locked.listeners().clients().listen();
         }
         RunningDriver exits = watchExits(locked, cluster, state);
+        exits.history().restoredFrom(Origin.digestIn(data.directory().resolve("member")));
         JoinRequests joins = new JoinRequests(context.config(), locked.dialer());
         PeerNetwork network = listenToPeers(locked, cluster, state, exits, joins);
         PeerHashes hashes = new PeerHashes(

@@ -136,8 +136,11 @@ final class JsonRequests {
             return Request.post("/v3/kv/txn", txn(2));
         }
         if (kind < 65) {
+            // Not 0: KnownDifference.HASH_AFTER_A_COMPACTION_TO_ZERO.
+            long target = nearRevision();
             return Request.post(
-                    "/v3/kv/compaction", object(field("revision", number(nearRevision())), maybe("physical", bool())));
+                    "/v3/kv/compaction",
+                    object(field("revision", number(target == 0 ? -1 : target)), maybe("physical", bool())));
         }
         if (kind < 75) {
             return lease();

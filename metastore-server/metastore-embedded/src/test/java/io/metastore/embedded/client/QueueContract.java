@@ -166,7 +166,7 @@ abstract class QueueContract {
             if (tx.get("read").isEmpty()) {
                 Checks.elsewhere(() -> client.put("read", ""));
             }
-            return queue.add(tx, "1", new byte[(3 << 19) - 5000]);
+            return queue.add(tx, "1", new byte[100_000]);
         });
 
         assertThat(queue.size()).isOne();

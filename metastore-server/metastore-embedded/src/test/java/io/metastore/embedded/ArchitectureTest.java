@@ -14,7 +14,7 @@ class ArchitectureTest {
     private static final String INTERNAL = "io.metastore.embedded.internal";
 
     private static final List<String> TOP_TO_BOTTOM =
-            List.of("transactions", "locks", "leases", "watches", "keys", "calls");
+            List.of("transactions", "locks", "leases", "watches", "keys", "calls", "work");
 
     @Test
     void eachPackageUsesOnlyThoseBelowIt() {

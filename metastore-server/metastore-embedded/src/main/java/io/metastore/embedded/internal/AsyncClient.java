@@ -149,6 +149,10 @@ final class AsyncClient implements AsyncMetaStoreClient {
         return Acquisition.deliver(session.locks().acquire(name, "", lockTtl), rpc.runtime()::runListener);
     }
 
+    CompletableFuture<Lock> reservedLock(String name) {
+        return Acquisition.deliver(session.locks().acquireReserved(name, lockTtl), rpc.runtime()::runListener);
+    }
+
     @Override
     public CompletableFuture<Leadership> campaign(String election, String value) {
         return Acquisition.deliver(session.locks().acquire(election, value, lockTtl), rpc.runtime()::runListener);

@@ -19,6 +19,7 @@ record JobState(int attempts, long notBeforeMillis) {
     private static final long NO_SPACE_DELAY_MILLIS = 10_000;
     private static final int DELAY_GROWTH = 3;
     private static final long MAX_DELAY_MILLIS = TimeUnit.MINUTES.toMillis(10);
+    private static final long MAX_CHOSEN_DELAY_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     /** A value that an operator has mistyped must not hold the job back. */
     static JobState parse(String text) {
@@ -38,6 +39,12 @@ record JobState(int attempts, long notBeforeMillis) {
         return new JobState(attempt, System.currentTimeMillis() + retryDelayMillis(attempt));
     }
 
+    /** The state if this attempt fails now, and its handler has chosen the delay. */
+    static JobState afterAttempt(int attempt, Duration delay) {
+        long millis = Math.clamp(TimeUnit.MILLISECONDS.convert(delay), 0, MAX_CHOSEN_DELAY_MILLIS);
+        return new JobState(attempt, System.currentTimeMillis() + millis);
+    }
+
     /** The state if a full store has failed this attempt, which then does not count. */
     static JobState afterNoSpace(int attempt) {
         return new JobState(attempt - 1, System.currentTimeMillis() + NO_SPACE_DELAY_MILLIS);
@@ -47,7 +54,8 @@ record JobState(int attempts, long notBeforeMillis) {
     JobState withRetryLimited() {
         return attempts == 0
                 ? this
-                : new JobState(attempts, Math.min(notBeforeMillis, System.currentTimeMillis() + MAX_DELAY_MILLIS));
+                : new JobState(
+                        attempts, Math.min(notBeforeMillis, System.currentTimeMillis() + MAX_CHOSEN_DELAY_MILLIS));
     }
 
     /** Random, so that the jobs of a crashed process do not stay together with the one that crashes it. */

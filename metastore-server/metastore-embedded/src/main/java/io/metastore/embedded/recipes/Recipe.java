@@ -15,6 +15,7 @@ import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Futures;
+import io.metastore.embedded.internal.work.Runs;
 import io.metastore.internal.concurrent.Backoff;
 import java.time.Duration;
 import java.util.Set;
@@ -84,14 +85,20 @@ public abstract sealed class Recipe implements AutoCloseable
      * Stops the recipe and releases its lease and watch. It waits up to two seconds for a running listener, and then for
      * the cluster to confirm the release, as {@link io.metastore.embedded.client.Lease#close} does. Idempotent, and safe on any thread, including a
      * listener's or a shutdown hook. On the recipe's own thread it returns at once, and the release follows.
+     * A {@link PeriodicTask} first waits for its running task, however long that takes, unless a task or a job closes it.
      */
     @Override
     public final void close() {
+        closeWithin(Runs.NO_TIME_LIMIT);
+    }
+
+    final void closeWithin(Duration workLimit) {
         closing.countDown();
         CompletableFuture<?> pending = awaited;
         if (pending != null) {
             pending.cancel(false);
         }
+        finishWork(workLimit);
         if (isOwnThread()) {
             callbacks.executeAfter(LISTENER_GRACE, () -> {
                 if (!closed.isDone()) {
@@ -120,6 +127,9 @@ public abstract sealed class Recipe implements AutoCloseable
 
     /** Does the recipe's work, and returns or throws when it must start again. */
     abstract void runOnce();
+
+    /** Lets {@link #close} wait for work of the application that is more than a listener. */
+    void finishWork(Duration limit) {}
 
     /** Releases the recipe's lease. Must be idempotent, and safe while the recipe's thread runs a listener. */
     void release() {}

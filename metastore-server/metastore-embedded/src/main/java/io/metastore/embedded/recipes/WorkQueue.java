@@ -150,9 +150,9 @@ public final class WorkQueue implements AutoCloseable {
      * last attempt, it moves to the {@link #deadLetters}.
      */
     public synchronized Workers consume(int workers, int attempts, Workers.Handler handler) {
-        if (workers < 1 || attempts < 1) {
+        if (workers < 0 || attempts < 1) {
             throw new IllegalArgumentException(
-                    "the numbers of workers and attempts must be positive: " + workers + " and " + attempts);
+                    "a pool needs 0 or more workers and 1 or more attempts: " + workers + " and " + attempts);
         }
         Workers started = new Workers(this, workers, attempts, requireNonNull(handler, "handler"));
         var _ = consumer();

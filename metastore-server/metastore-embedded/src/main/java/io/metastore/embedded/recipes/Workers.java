@@ -1,20 +1,26 @@
 package io.metastore.embedded.recipes;
 
+import static java.util.Objects.requireNonNull;
+
+import io.metastore.embedded.client.ConnectionState;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.work.Run;
+import io.metastore.embedded.internal.work.Runs;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The threads that {@link WorkQueue#consume} has started. They keep the JVM running until they or their queue or client are closed. Thread-safe. */
+/**
+ * The threads that {@link WorkQueue#consume} has started. They keep the JVM running until they or their queue or client are closed, also
+ * at a size of zero. Thread-safe.
+ */
 public final class Workers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Workers.class);
     private static final Duration ERROR_PAUSE = Duration.ofSeconds(1);
@@ -22,7 +28,10 @@ public final class Workers implements AutoCloseable {
     /** Runs one job. Several threads call it at once. */
     @FunctionalInterface
     public interface Handler {
-        /** Returning completes the job, unless the handler has called {@code complete} or {@code close} itself. Throwing fails the attempt. */
+        /**
+         * Returning completes the job, unless the handler has called {@code complete} or {@code close} itself. Throwing fails the
+         * attempt, and a {@link JobFailedException} also decides about the next one.
+         */
         void handle(Claim job) throws Exception;
     }
 
@@ -35,65 +44,100 @@ public final class Workers implements AutoCloseable {
     private final WorkQueue queue;
     private final int maxAttempts;
     private final Handler handler;
-    private final List<Thread> threads = new ArrayList<>();
+    private final Runs runs;
 
-    // Guarded by this. Closing interrupts only the threads that have no job.
-    private final Set<Thread> idle = new HashSet<>();
-    private boolean closed;
+    // Guarded by this.
+    private final Set<Thread> threads = new HashSet<>();
+    private int size;
+    private int threadsStarted;
 
-    Workers(WorkQueue queue, int count, int maxAttempts, Handler handler) {
+    Workers(WorkQueue queue, int size, int maxAttempts, Handler handler) {
         this.queue = queue;
+        this.size = size;
         this.maxAttempts = maxAttempts;
         this.handler = handler;
-        for (int i = 1; i <= count; i++) {
-            Thread thread = new WorkerThread(this::work, "metastore-worker-" + i);
+        this.runs = Runs.of(queue.client, queue.keys.prefix(), Clients.workGroupOf(queue.client.async()));
+    }
+
+    synchronized void start() {
+        resize(size);
+    }
+
+    /**
+     * Sets how many jobs may run at once, and returns without waiting. Running jobs continue, and zero starts no others. Has no effect
+     * after {@link #close()}.
+     */
+    public synchronized void resize(int workers) {
+        if (workers < 0) {
+            throw new IllegalArgumentException("the number of workers must not be negative: " + workers);
+        }
+        size = workers;
+        runs.setLimit(workers);
+        while (threads.size() < wantedThreads()) {
+            Thread thread = new WorkerThread(this::work, "metastore-worker-" + ++threadsStarted);
             thread.setDaemon(false);
+            thread.start();
             threads.add(thread);
         }
     }
 
-    void start() {
-        threads.forEach(Thread::start);
+    /** An empty pool keeps a thread, because a service that only runs jobs would otherwise exit. */
+    private int wantedThreads() {
+        return runs.isClosed() ? 0 : Math.max(1, size);
     }
 
     private void work() {
-        for (Optional<Claim> next = nextJob(); next.isPresent(); next = nextJob()) {
-            try (Claim job = next.get()) {
-                run(job);
+        try {
+            while (!leaveIfSurplus()) {
+                if (runs.awaitAdmission()) {
+                    runs.tryBegin().ifPresent(this::takeAndRun);
+                } else if (queue.client.connectionState() == ConnectionState.CLOSED) {
+                    stop();
+                }
             }
+        } finally {
+            leave();
         }
     }
 
-    /** Returns empty when the workers must stop. */
-    private Optional<Claim> nextJob() {
-        for (boolean failed = false; enterIdle(); failed = true) {
-            try {
-                if (failed) {
-                    Thread.sleep(ERROR_PAUSE.toMillis());
+    private synchronized boolean leaveIfSurplus() {
+        boolean surplus = threads.size() > wantedThreads();
+        if (surplus) {
+            leave();
+        }
+        return surplus;
+    }
+
+    private synchronized void leave() {
+        threads.remove(Thread.currentThread());
+    }
+
+    private void takeAndRun(Run run) {
+        try (run) {
+            Optional<Claim> next = nextJob();
+            if (next.isPresent()) {
+                try (Claim job = next.get()) {
+                    run.markBusy(() -> job.wasCompletionTried() && job.isOpen());
+                    run(job);
                 }
-                return Optional.of(queue.take());
-            } catch (InterruptedException byClose) {
-                // The loop's condition decides.
-            } catch (MetaStoreException failure) {
-                if (failure.reason() == Reason.CLOSED) {
-                    break;
-                }
+            }
+        } catch (InterruptedException whileIdle) {
+            // The pool has shrunk or stopped, and the caller's loop decides about this thread.
+        }
+    }
+
+    private Optional<Claim> nextJob() throws InterruptedException {
+        try {
+            return Optional.of(queue.take());
+        } catch (MetaStoreException failure) {
+            if (failure.reason() == Reason.CLOSED) {
+                stop();
+            } else {
                 LOG.warn("a worker cannot take a job queue={} error={}", queue.keys.prefix(), failure.getMessage());
-            } finally {
-                leaveIdle();
+                Thread.sleep(ERROR_PAUSE);
             }
+            return Optional.empty();
         }
-        return Optional.empty();
-    }
-
-    private synchronized boolean enterIdle() {
-        var _ = Thread.interrupted(); // a handler may have left the flag set
-        return !closed && idle.add(Thread.currentThread());
-    }
-
-    private synchronized void leaveIdle() {
-        idle.remove(Thread.currentThread());
-        var _ = Thread.interrupted();
     }
 
     private void run(Claim job) {
@@ -123,7 +167,16 @@ public final class Workers implements AutoCloseable {
         if (failure instanceof RejectedException rejected && rejected.reason() == Reason.NO_SPACE) {
             job.fail(JobState.afterNoSpace(job.attempt()));
         }
-        if (job.attempt() == maxAttempts && job.isOpen()) {
+        boolean isLast = job.attempt() == maxAttempts;
+        if (failure instanceof JobFailedException decided) {
+            error = String.valueOf(decided.getMessage());
+            isLast |= decided.retryDelay().isEmpty();
+            if (!isLast) {
+                job.fail(JobState.afterAttempt(
+                        job.attempt(), decided.retryDelay().orElseThrow()));
+            }
+        }
+        if (isLast && job.isOpen()) {
             bury(job, error, failure);
         } else {
             logFailure(job, error, failure);
@@ -146,7 +199,7 @@ public final class Workers implements AutoCloseable {
         try {
             if (queue.letters.add(job, error)) {
                 // Closing an open claim counts it.
-                queue.failures.add(job.attempt() == maxAttempts && !job.isOpen() ? 1 : 0);
+                queue.failures.add(job.attempt() <= maxAttempts && !job.isOpen() ? 1 : 0);
                 LOG.error(
                         "a job is now a dead letter queue={} id={} error={}",
                         queue.keys.prefix(),
@@ -168,36 +221,27 @@ public final class Workers implements AutoCloseable {
     }
 
     /**
-     * Stops taking jobs, and waits for the running ones however long they take. An interrupt ends that wait, but not the jobs. In a
-     * handler it returns at once. Idempotent.
+     * Stops taking jobs, and waits for the running ones however long they take. An interrupt ends that wait, but not the jobs. Without a
+     * quorum, it interrupts the completion of a job after three seconds. In a handler it returns at once. Idempotent.
      */
     @Override
     public void close() {
+        close(Runs.NO_TIME_LIMIT);
+    }
+
+    /** Like {@link #close()}, but interrupts the handlers that are still running after {@code limit}, and returns within about a second. */
+    public void close(Duration limit) {
+        requireNonNull(limit, "limit");
         stop();
-        if (Thread.currentThread() instanceof WorkerThread) {
-            return;
-        }
-        try {
-            for (Thread thread : threads) {
-                while (thread.isAlive() && !isExitingJvm(thread)) {
-                    thread.join(ERROR_PAUSE.toMillis());
-                }
+        if (!(Thread.currentThread() instanceof WorkerThread)) {
+            runs.awaitRunning(limit);
+            if (!Thread.currentThread().isInterrupted()) {
+                queue.forget(this);
             }
-            queue.forget(this);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 
-    synchronized void stop() {
-        closed = true;
-        idle.forEach(Thread::interrupt);
-    }
-
-    /** A handler that calls System.exit waits for the shutdown hook that is closing the workers. */
-    private static boolean isExitingJvm(Thread thread) {
-        return Stream.of(thread.getStackTrace())
-                .anyMatch(frame -> frame.getClassName().equals("java.lang.Runtime")
-                        && frame.getMethodName().equals("exit"));
+    void stop() {
+        runs.close();
     }
 }

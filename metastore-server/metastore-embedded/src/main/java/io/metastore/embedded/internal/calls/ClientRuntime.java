@@ -3,6 +3,7 @@ package io.metastore.embedded.internal.calls;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.internal.work.WorkGroup;
 import io.metastore.internal.remote.CallTimer;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +53,7 @@ public final class ClientRuntime implements AutoCloseable {
     private final ScanOrigins scanOrigins = new ScanOrigins();
     private final Consumer<Duration> sleeper;
     private volatile @Nullable ClientMetrics metrics;
+    private volatile @Nullable WorkGroup workGroup;
     private volatile boolean closed;
 
     public ClientRuntime() {
@@ -74,6 +76,14 @@ public final class ClientRuntime implements AutoCloseable {
 
     void setMetrics(ClientMetrics metrics) {
         this.metrics = metrics;
+    }
+
+    public @Nullable WorkGroup workGroup() {
+        return workGroup;
+    }
+
+    public void setWorkGroup(WorkGroup workGroup) {
+        this.workGroup = workGroup;
     }
 
     public CallTimer timer() {

@@ -13,6 +13,7 @@ import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Rpc;
 import io.metastore.embedded.internal.keys.Keys;
 import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.leases.GrantedLease;
 import io.metastore.embedded.internal.leases.Leases;
 import io.metastore.embedded.internal.locks.Candidate.Request;
 import io.metastore.embedded.internal.watches.Watches;
@@ -45,6 +46,11 @@ public record Locks(Watches watches, Leases leases) {
     public Acquisition<Candidate> acquire(String name, String value, Duration ttl) {
         return via(rpc().inTrace())
                 .enqueue(new Request(prefix(name), requireNonNull(value, "value"), 1, () -> {}), ttl);
+    }
+
+    /** Like {@link #acquire}, on a {@linkplain Leases#grantReserved reserved lease}. */
+    public Acquisition<Candidate> acquireReserved(String name, Duration ttl) {
+        return enqueue(permitRequest(name, 1, () -> {}), leases.grantReserved(grantRpc(), ttl));
     }
 
     /** Like {@link #acquire}, for a lock that several may hold. */
@@ -124,10 +130,18 @@ public record Locks(Watches watches, Leases leases) {
                 .setSortOrder(order);
     }
 
+    private Rpc grantRpc() {
+        return rpc().urgent().repeatable();
+    }
+
     private Acquisition<Candidate> enqueue(Request request, Duration ttl) {
+        return enqueue(request, leases.grant(grantRpc(), ttl));
+    }
+
+    private Acquisition<Candidate> enqueue(Request request, CompletableFuture<GrantedLease> grant) {
         Acquisition<Candidate> acquired = new Acquisition<>();
         // The lease of an interrupted grant gets no key, and expires.
-        leases.grant(rpc().urgent().repeatable(), ttl).whenComplete((lease, failure) -> {
+        grant.whenComplete((lease, failure) -> {
             if (failure == null) {
                 acquired.attach(lease);
                 new Candidate(this, request, lease, acquired).start();

@@ -1,0 +1,163 @@
+package io.metastore.embedded.recipes;
+
+import static io.metastore.embedded.Checks.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.Query;
+import io.metastore.embedded.testing.TestCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class WorkersTest {
+    private static final Duration LONG = Duration.ofHours(1);
+
+    private final MetaStore store = MetaStore.inMemory().start();
+    private final MetaStoreClient client = store.client();
+    private final WorkQueue queue = WorkQueue.on(client, "q/", LONG);
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    @Test
+    void poolGrowsFromZeroAndShrinksWithoutDisturbingItsJobs() throws Exception {
+        IntStream.range(0, 6).forEach(i -> queue.add("job"));
+        Semaphore finish = new Semaphore(0);
+        AtomicInteger started = new AtomicInteger();
+        Workers workers = queue.consume(0, job -> {
+            started.incrementAndGet();
+            finish.acquire();
+        });
+        assertThatIllegalArgumentException().isThrownBy(() -> workers.resize(-1));
+
+        workers.resize(3);
+        await(() -> started.get() == 3);
+        workers.resize(1);
+        finish.release(3);
+        await(() -> queue.size() == 3 && started.get() == 4);
+        workers.resize(0);
+        finish.release(3);
+        await(() -> queue.size() == 2);
+
+        for (int i = 0; i < 2; i++) {
+            assertThat(queue.take().attempt()).isOne();
+        }
+        assertThat(started).hasValue(4);
+        workers.close();
+    }
+
+    @Test
+    void emptyPoolKeepsAThreadUntilItsClientCloses() throws Exception {
+        CompletableFuture<Thread> worker = new CompletableFuture<>();
+        Workers workers = queue.consume(1, job -> worker.complete(Thread.currentThread()));
+        queue.add("job");
+        Thread thread = worker.get();
+        await(() -> queue.size() == 0);
+
+        workers.resize(0);
+        assertThat(thread.join(Duration.ofMillis(200))).isFalse();
+        assertThat(thread.isDaemon()).isFalse();
+
+        store.close();
+        thread.join();
+    }
+
+    @Test
+    void closingWithALimitInterruptsOneHandlerAndAbandonsAnotherThatIgnoresIt() throws Exception {
+        client.put("q/jobs/polite", "");
+        client.put("q/jobs/deaf", "");
+        CountDownLatch started = new CountDownLatch(2);
+        Semaphore finish = new Semaphore(0);
+        Workers workers = queue.consume(2, job -> {
+            started.countDown();
+            if (job.id().equals("polite")) {
+                finish.acquire();
+            } else {
+                finish.acquireUninterruptibly();
+            }
+        });
+        started.await();
+
+        workers.close(Duration.ofMillis(10));
+        workers.close();
+
+        assertThat(queue.take()).extracting(Claim::id, Claim::attempt).containsExactly("polite", 2);
+        assertThat(client.get("q/claims/deaf")).as("it still runs").isPresent();
+        finish.release();
+    }
+
+    @Test
+    @Tag("long")
+    void closingDoesNotWaitForACompletionWithoutAQuorum() throws Exception {
+        try (TestCluster cluster = TestCluster.start(1)) {
+            WorkQueue remote = WorkQueue.on(cluster.client().withTimeout(LONG), "q/", LONG);
+            CountDownLatch handled = new CountDownLatch(1);
+            remote.add("job");
+            Workers workers = remote.consume(1, job -> {
+                cluster.members().getFirst().stop();
+                handled.countDown();
+            });
+            handled.await();
+
+            workers.close();
+
+            cluster.members().getFirst().restart();
+            assertThat(remote.size()).isOne();
+        }
+    }
+
+    @Test
+    void handlerChoosesItsRetryDelayOfUpToADay() throws Exception {
+        List<Duration> delays = List.of(Duration.ofHours(2), Duration.ofSeconds(Long.MAX_VALUE));
+        client.put("q/jobs/0", "");
+        client.put("q/jobs/1", "");
+        CountDownLatch failed = new CountDownLatch(2);
+        long before = System.currentTimeMillis();
+        queue.consume(1, job -> {
+            failed.countDown();
+            throw JobFailedException.retryAfter(delays.get(Integer.parseInt(job.id())), "busy");
+        });
+        failed.await();
+        await(() -> client.count(Query.prefix("q/claims/")) == 0);
+
+        // As a consumer reads them.
+        assertThat(client.scan("q/state/"))
+                .map(entry -> JobState.parse(entry.value()).withRetryLimited())
+                .allMatch(state -> state.attempts() == 1)
+                .map(state ->
+                        Duration.ofMillis(state.notBeforeMillis() - before).toHours())
+                .containsExactly(2L, 24L);
+    }
+
+    @Test
+    void handlerGivesUpAtOnceButCannotRetryAfterTheLastAttempt() throws Exception {
+        client.put("q/jobs/gone", "");
+        client.put("q/jobs/slow", "");
+        BlockingQueue<String> attempts = new LinkedBlockingQueue<>();
+        queue.consume(1, 3, job -> {
+            attempts.add(job.id());
+            throw job.id().equals("gone")
+                    ? JobFailedException.giveUp("status 410")
+                    : JobFailedException.retryAfter(Duration.ZERO, "status 503");
+        });
+        await(() -> queue.size() == 0);
+
+        assertThat(attempts).containsExactlyInAnyOrder("gone", "slow", "slow", "slow");
+        assertThat(client.scan("q/dead/errors/")).map(KeyValue::value).containsExactly("status 410", "status 503");
+    }
+}

@@ -1,5 +1,7 @@
 package io.metastore.spring;
 
+import static io.metastore.spring.InvalidSettingsException.check;
+
 import java.security.SecureRandom;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -9,6 +11,7 @@ import javax.net.ssl.SSLServerSocketFactory;
 import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
+import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 
 /** Gives each new connection the current keys and trust of an SSL bundle, which Spring can reload. Thread-safe. */
@@ -20,10 +23,19 @@ final class BundleContext extends SSLContextSpi {
     }
 
     static SSLContext of(SslBundles bundles, String name) {
-        SSLContext first = bundles.getBundle(name).createSslContext();
+        SSLContext first = contextOf(bundles.getBundle(name), name);
         BundleContext following = new BundleContext(first);
-        bundles.addBundleUpdateHandler(name, bundle -> following.current = bundle.createSslContext());
+        bundles.addBundleUpdateHandler(name, bundle -> following.current = contextOf(bundle, name));
         return new SSLContext(following, first.getProvider(), first.getProtocol()) {};
+    }
+
+    /** A context cannot carry the bundle's options, and the client chooses its own protocols and ciphers. */
+    private static SSLContext contextOf(SslBundle bundle, String name) {
+        check(
+                !bundle.getOptions().isSpecified(),
+                "the client cannot apply options.ciphers and options.enabled-protocols of the SSL bundle " + name
+                        + "; give metastore.ssl-bundle a bundle without options, and restrict TLS on the members");
+        return bundle.createSslContext();
     }
 
     @Override

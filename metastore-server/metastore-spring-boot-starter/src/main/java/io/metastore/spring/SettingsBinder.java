@@ -52,7 +52,7 @@ final class SettingsBinder extends NoUnboundElementsBindHandler {
                         ConfigurationPropertySources.get(environment).spliterator(), false)
                 .toList();
         this.placeholders = placeholders;
-        this.binder = new Binder(sources, value -> value instanceof String text ? placeholders.apply(text) : value);
+        this.binder = new Binder(sources, this::resolve);
     }
 
     MetaStoreProperties bind() {
@@ -115,9 +115,13 @@ final class SettingsBinder extends NoUnboundElementsBindHandler {
                 .map(source -> source.getConfigurationProperty(name))
                 .filter(Objects::nonNull)
                 .findFirst()
-                .filter(property -> property.getValue() instanceof String text
-                        && placeholders.apply(text).isEmpty())
+                .filter(property -> resolve(property.getValue()) instanceof CharSequence text && text.isEmpty())
                 .isPresent();
+    }
+
+    /** The file of a config tree is another CharSequence, in which Spring resolves no placeholders either. */
+    private Object resolve(Object value) {
+        return value instanceof String text ? placeholders.apply(text) : value;
     }
 
     private boolean isOverriddenByTemporary(ConfigurationPropertyName name) {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -19,6 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.boot.env.ConfigTreePropertySource;
+import org.springframework.boot.env.ConfigTreePropertySource.Option;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -156,12 +159,33 @@ class SettingsTest {
         "peer-tls.key, a",
         "namespace, a/"
     })
-    void emptyValueUnsetsAProperty(String property, String value) {
+    void emptyValueUnsetsAProperty(String property, String value) throws IOException {
         MetaStoreProperties unset = new Settings().read(environment(Map.of(), Map.of("data-dir", "data")));
 
         assertThat(new Settings().read(environment(Map.of(property, ""), Map.of("data-dir", "data", property, value))))
                 .usingRecursiveComparison()
                 .isEqualTo(unset);
+
+        StandardEnvironment mounted = withTree(property, "\n", Map.of("data-dir", "data", property, value));
+        assertThat(new Settings().read(mounted)).usingRecursiveComparison().isEqualTo(unset);
+        assertThat(Settings.timeout(mounted)).isEqualTo(unset.timeout());
+        assertThat(Settings.affectsReadiness(mounted)).isTrue();
+    }
+
+    @Test
+    void fileOfAConfigTreeHasNoPlaceholders() throws IOException {
+        StandardEnvironment mounted = withTree("password", "a${b}", Map.of("temporary", "true", "username", "shop"));
+
+        assertThat(new Settings().read(mounted).password()).isEqualTo("a${b}");
+    }
+
+    private StandardEnvironment withTree(String property, String content, Map<String, String> file) throws IOException {
+        Files.writeString(directory.resolve("metastore." + property), content);
+        StandardEnvironment environment = environment(Map.of(), file);
+        environment
+                .getPropertySources()
+                .addFirst(new ConfigTreePropertySource("tree", directory, Option.AUTO_TRIM_TRAILING_NEW_LINE));
+        return environment;
     }
 
     @ParameterizedTest

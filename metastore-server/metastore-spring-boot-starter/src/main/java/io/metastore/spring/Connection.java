@@ -8,6 +8,8 @@ import io.metastore.embedded.StartupException;
 import io.metastore.embedded.client.Credentials;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.RemoteClient;
+import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.work.WorkGroup;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,7 @@ final class Connection {
             @Nullable MetaStore member) {}
 
     final DeferredMetrics metrics = new DeferredMetrics();
+    final WorkGroup work = new WorkGroup();
 
     private final ConfigurableListableBeanFactory beans;
     private final ConfigurableEnvironment environment;
@@ -88,9 +91,9 @@ final class Connection {
         return open != null;
     }
 
-    /** Whether the client bean is a Mockito mock, on which the starter must make no calls. */
+    /** Whether the client bean is a mock, which gets no health check and no import. */
     boolean isMock(MetaStoreClient client) {
-        return open == null && client.getClass().getName().contains("$MockitoMock$");
+        return open == null && Mocks.isMock(client);
     }
 
     /** Stops the start before the application writes to a store that its final properties do not name. */
@@ -148,6 +151,7 @@ final class Connection {
         } catch (IllegalArgumentException invalid) {
             throw new InvalidSettingsException(String.valueOf(invalid.getMessage()));
         }
+        Clients.setWorkGroup(opened.client(), work);
         open = opened;
         return opened;
     }

@@ -3,9 +3,14 @@ package io.metastore.spring;
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.metrics.MicrometerMetrics;
+import io.metastore.embedded.recipes.PeriodicTask;
+import io.metastore.embedded.recipes.WorkQueue;
+import io.metastore.embedded.recipes.Workers;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -27,6 +32,18 @@ public final class MetaStoreAutoConfiguration {
     @Bean
     static StoreStartup metaStoreStartup() {
         return new StoreStartup();
+    }
+
+    @Bean(WorkLifecycle.BEAN)
+    static WorkLifecycle metaStoreWorkLifecycle(
+            ConfigurableListableBeanFactory beans, ConfigurableEnvironment environment) {
+        return new WorkLifecycle(beans, environment);
+    }
+
+    /** Usually no other bean asks for these, so lazy ones would never run. */
+    @Bean
+    static LazyInitializationExcludeFilter metaStoreEagerWork() {
+        return LazyInitializationExcludeFilter.forBeanTypes(Workers.class, WorkQueue.class, PeriodicTask.class);
     }
 
     /** Never lazy, because a rejected login must fail the start. */

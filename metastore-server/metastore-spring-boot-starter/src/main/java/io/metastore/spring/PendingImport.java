@@ -6,6 +6,8 @@ import io.metastore.embedded.client.MetaStoreClient;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.context.ApplicationContext;
@@ -18,6 +20,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
  * beans. A context without the auto-configuration loads none.
  */
 final class PendingImport {
+    private static final Logger LOG = LoggerFactory.getLogger(PendingImport.class);
     private static final String BEAN = "metaStorePendingImport";
 
     private final ConfigurableApplicationContext context;
@@ -38,7 +41,7 @@ final class PendingImport {
                 : parent.getBeanProvider(MetaStoreClient.class).getIfUnique();
         Preview preview = Preview.of(context);
         if (inherited != null && !preview.hasClient()) {
-            if (!Connection.in(context.getBeanFactory()).isMock(inherited)) {
+            if (pending.canLoadFrom(inherited)) {
                 pending.load(inherited, preview.environment());
             }
             return;
@@ -65,10 +68,21 @@ final class PendingImport {
         if (beans.getSingleton(BEAN) instanceof PendingImport pending && !pending.loaded) {
             pending.loaded = true;
             MetaStoreClient client = beans.getBean(MetaStoreClient.class);
-            if (!Connection.in(beans).isMock(client)) {
+            if (pending.canLoadFrom(client)) {
                 pending.rejectMissedLookups(pending.load(client, pending.context.getEnvironment()));
             }
         }
+    }
+
+    private boolean canLoadFrom(MetaStoreClient client) {
+        boolean isMock = Connection.in(context.getBeanFactory()).isMock(client);
+        if (isMock) {
+            LOG.warn(
+                    "importing nothing, because the client is a mock import={} class={}",
+                    reservation.resource,
+                    client.getClass().getName());
+        }
+        return !isMock;
     }
 
     private Set<String> load(MetaStoreClient client, ConfigurableEnvironment settings) {

@@ -19,6 +19,8 @@ import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.internal.setup.TestAuthority;
 import io.metastore.embedded.testing.ClientCertificate;
 import io.metastore.embedded.testing.TestCluster;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,11 +33,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.target.SingletonTargetSource;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.ssl.SslBundleRegistry;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.cglib.proxy.Enhancer;
+import org.springframework.cglib.proxy.MethodInterceptor;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.PropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -63,6 +69,60 @@ class TakeOverTest {
                     .credentials("shop", "secret")
                     .connect();
         }
+    }
+
+    /** Has no class file, like a mock. */
+    static class ProxyDecorator extends Greeter implements AutoCloseable {
+        final RemoteClient target = new OwnClient().ownClient();
+
+        @Bean
+        MetaStoreClient client() {
+            return proxy((_, method, arguments) -> method.invoke(target, arguments));
+        }
+
+        @Override
+        public void close() {
+            target.close();
+        }
+    }
+
+    static class AopDecorator extends ProxyDecorator {
+        @Bean
+        @Override
+        MetaStoreClient client() {
+            return ProxyFactory.getProxy(MetaStoreClient.class, new SingletonTargetSource(target));
+        }
+    }
+
+    /** Fails the start at any call. Like a relaxed mock, it could also respond to every call. */
+    static class GeneratedMock extends Greeter {
+        @Bean
+        MetaStoreClient client() {
+            return (MetaStoreClient) Enhancer.create(MetaStoreClient.class, (MethodInterceptor)
+                    (mock, method, arguments, inherited) -> {
+                        if (method.getDeclaringClass() == Object.class) {
+                            return inherited.invokeSuper(mock, arguments);
+                        }
+                        throw new UnknownError("the starter has called " + method);
+                    });
+        }
+    }
+
+    static class StrictProxyMock extends Greeter {
+        @Bean
+        MetaStoreClient client() {
+            return proxy((_, method, arguments) -> {
+                if (method.getDeclaringClass() == Object.class) {
+                    return method.invoke(this, arguments);
+                }
+                throw new AssertionError("unexpected call");
+            });
+        }
+    }
+
+    private static MetaStoreClient proxy(InvocationHandler handler) {
+        return (MetaStoreClient) Proxy.newProxyInstance(
+                TakeOverTest.class.getClassLoader(), new Class<?>[] {MetaStoreClient.class}, handler);
     }
 
     static class SecondClient {
@@ -144,7 +204,7 @@ class TakeOverTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {OwnClient.class, Details.class})
+    @ValueSource(classes = {OwnClient.class, Details.class, ProxyDecorator.class, AopDecorator.class})
     void beanReplacesTheStoreOfTheProperties(Class<?> beans) {
         try (var app = start(beans, IMPORT, "metastore.data-dir=" + directory)) {
             assertThat(app.getBeansOfType(MetaStoreClient.class)).hasSize(1);
@@ -152,6 +212,27 @@ class TakeOverTest {
             assertThat(health(app)).startsWith("UP");
         }
         assertThat(directory).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {GeneratedMock.class, StrictProxyMock.class})
+    void mockOfAnyLibraryImportsNothing(Class<?> beans) {
+        try (var app = start(beans, IMPORT)) {
+            assertThat(app.getBean(StringBuilder.class)).hasToString("none");
+            assertThat(health(app)).startsWith("UNKNOWN");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"enabled-protocols=TLSv1.3", "ciphers=TLS_AES_256_GCM_SHA384"})
+    void optionOfTheSslBundleStopsTheStart(String option) {
+        String bundle = "spring.ssl.bundle.pem.store.";
+        assertThatThrownBy(() -> start(
+                        endpoints(),
+                        "metastore.ssl-bundle=store",
+                        bundle + "truststore.certificate=file:" + new TestAuthority(directory).certificate(),
+                        bundle + "options." + option))
+                .hasMessageContaining("a bundle without options");
     }
 
     @Test

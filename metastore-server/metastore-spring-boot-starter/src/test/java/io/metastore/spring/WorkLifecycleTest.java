@@ -1,0 +1,260 @@
+package io.metastore.spring;
+
+import static io.metastore.spring.Apps.TEMPORARY;
+import static io.metastore.spring.Apps.await;
+import static io.metastore.spring.Apps.client;
+import static io.metastore.spring.Apps.start;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.recipes.PeriodicTask;
+import io.metastore.embedded.recipes.WorkQueue;
+import io.metastore.embedded.recipes.Workers;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.DependsOn;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.core.SpringProperties;
+import org.springframework.scheduling.support.CronExpression;
+
+@Timeout(120)
+@SuppressWarnings("try") // contexts are held for their effect
+class WorkLifecycleTest {
+    private static final Duration CENTURY = Duration.ofDays(36_500);
+
+    /** Long enough for work that is wrongly admitted to begin. */
+    private static final long QUIET_MILLIS = 300;
+
+    private static final BlockingQueue<String> EVENTS = new LinkedBlockingQueue<>();
+
+    /** A store that outlives the contexts. */
+    private static MetaStore outside;
+
+    @BeforeEach
+    void open() {
+        EVENTS.clear();
+        outside = MetaStore.inMemory().start();
+    }
+
+    @AfterEach
+    void close() {
+        outside.close();
+    }
+
+    /** Has the default phase, like the workers. */
+    static class Connections implements SmartLifecycle {
+        private volatile boolean running;
+
+        @Override
+        public void start() {
+            running = true;
+        }
+
+        @Override
+        public void stop() {
+            running = false;
+        }
+
+        @Override
+        public boolean isRunning() {
+            return running;
+        }
+    }
+
+    abstract static class Work {
+        abstract void work(String name, Connections connections);
+
+        @Bean
+        Connections connections() {
+            return new Connections();
+        }
+
+        @Bean
+        Workers workers(MetaStoreClient client, Connections connections) {
+            client.put("q/jobs/backlog", "");
+            return WorkQueue.on(client, "q/").consume(1, job -> work("job", connections));
+        }
+
+        @Bean
+        PeriodicTask task(MetaStoreClient client, Connections connections) {
+            PeriodicTask task = PeriodicTask.start(client, "task", CENTURY, () -> work("task", connections));
+            task.whenReady().join();
+            return task;
+        }
+    }
+
+    static class Quick extends Work {
+        @Override
+        void work(String name, Connections connections) {
+            EVENTS.add(name + " connected=" + connections.isRunning());
+        }
+    }
+
+    static class SlowStart extends Quick {
+        @Bean
+        @DependsOn({"workers", "task"})
+        String slow() throws InterruptedException {
+            Thread.sleep(QUIET_MILLIS);
+            return "";
+        }
+    }
+
+    static class OwnClient extends SlowStart {
+        @Bean
+        MetaStoreClient client() {
+            return outside.client();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {SlowStart.class, OwnClient.class})
+    void workStartsAfterTheOtherBeans(Class<?> beans) throws Exception {
+        try (var app = start(beans, TEMPORARY)) {
+            assertThat(twoEvents()).containsExactlyInAnyOrder("job connected=true", "task connected=true");
+        }
+        assertThatOtherClientsWork();
+    }
+
+    @Test
+    void lazyInitializationStartsTheWork() throws Exception {
+        try (var app = start(Quick.class, TEMPORARY, "spring.main.lazy-initialization=true")) {
+            assertThat(twoEvents()).containsExactlyInAnyOrder("job connected=true", "task connected=true");
+        }
+    }
+
+    @Test
+    void trainingRunStartsNoWork() throws Exception {
+        // Spring halts the JVM only if it finds the property when it loads this class.
+        new DefaultLifecycleProcessor();
+        SpringProperties.setProperty("spring.context.exit", "onRefresh");
+        try (var app = start(OwnClient.class)) {
+            assertThat(EVENTS.poll(QUIET_MILLIS, TimeUnit.MILLISECONDS)).isNull();
+        } finally {
+            SpringProperties.setProperty("spring.context.exit", null);
+        }
+    }
+
+    static class FailingStart extends OwnClient {
+        @Bean
+        @DependsOn("slow")
+        Object failing() {
+            throw new IllegalStateException("expected by the test");
+        }
+    }
+
+    @Test
+    void failedStartRunsNoWorkAndHoldsBackNoOther() throws Exception {
+        assertThatThrownBy(() -> start(FailingStart.class)).hasRootCauseMessage("expected by the test");
+
+        assertThat(EVENTS).isEmpty();
+        assertThatOtherClientsWork();
+    }
+
+    static class BusyAtClose extends Work {
+        private final CountDownLatch closing = new CountDownLatch(1);
+
+        @EventListener(ContextClosedEvent.class)
+        void onClose() {
+            closing.countDown();
+        }
+
+        @Bean
+        MetaStoreClient client() {
+            return outside.client();
+        }
+
+        @Override
+        void work(String name, Connections connections) {
+            EVENTS.add("started");
+            try {
+                closing.await();
+                Thread.sleep(isStuck() ? CENTURY.toMillis() : QUIET_MILLIS);
+                EVENTS.add(name + " connected=" + connections.isRunning());
+            } catch (InterruptedException interrupted) {
+                EVENTS.add(name + " interrupted connected=" + connections.isRunning());
+                Thread.currentThread().interrupt();
+            }
+        }
+
+        boolean isStuck() {
+            return false;
+        }
+    }
+
+    @Test
+    void runningWorkFinishesBeforeTheOtherBeansStop() throws Exception {
+        try (var app = start(BusyAtClose.class)) {
+            twoEvents();
+        }
+        assertThat(EVENTS).containsExactlyInAnyOrder("job connected=true", "task connected=true");
+        assertThat(outside.client().get("q/jobs/backlog")).isEmpty();
+        assertThat(outside.client().get("task")).isPresent();
+    }
+
+    static class Stuck extends BusyAtClose {
+        @Override
+        boolean isStuck() {
+            return true;
+        }
+    }
+
+    @Test
+    void springsTimeoutInterruptsWorkAndLeavesItForAnotherInstance() throws Exception {
+        try (var app = start(Stuck.class, "spring.lifecycle.timeout-per-shutdown-phase=100ms")) {
+            twoEvents();
+        }
+        assertThat(twoEvents())
+                .containsExactlyInAnyOrder("job interrupted connected=true", "task interrupted connected=true");
+        assertThat(outside.client().get("q/jobs/backlog")).isPresent();
+        assertThat(outside.client().get("task")).isEmpty();
+    }
+
+    @Test
+    void laterWorkStartsAtOnceAndFollowsAPauseOfTheContext() throws Exception {
+        try (var app = start(TEMPORARY);
+                WorkQueue queue = WorkQueue.on(client(app), "q/")) {
+            queue.consume(2, job -> EVENTS.add(job.value()));
+            queue.add("first");
+            assertThat(EVENTS.take()).isEqualTo("first");
+
+            app.stop();
+            queue.add("second");
+            CronExpression cron = CronExpression.parse("* * * * * *");
+            PeriodicTask.start(client(app), "task", ZoneOffset.UTC, cron::next, () -> EVENTS.add("task"));
+            assertThat(EVENTS.poll(QUIET_MILLIS, TimeUnit.MILLISECONDS)).isNull();
+            assertThatOtherClientsWork();
+
+            app.start();
+            await("both have run", () -> EVENTS.containsAll(List.of("second", "task")));
+        }
+    }
+
+    private static List<String> twoEvents() throws InterruptedException {
+        return List.of(EVENTS.take(), EVENTS.take());
+    }
+
+    private static void assertThatOtherClientsWork() throws InterruptedException {
+        try (WorkQueue queue = WorkQueue.on(outside.client(), "other/")) {
+            queue.add("job");
+            queue.consume(1, job -> {});
+            await("the job is completed", () -> queue.size() == 0);
+        }
+    }
+}

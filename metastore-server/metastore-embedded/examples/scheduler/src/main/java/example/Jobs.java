@@ -4,7 +4,6 @@ import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.recipes.WorkQueue;
 import io.metastore.embedded.recipes.Workers;
 import io.metastore.spring.ConfigChangedEvent;
-import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
@@ -14,24 +13,24 @@ import org.springframework.stereotype.Component;
 class Jobs implements AutoCloseable {
     final WorkQueue queue;
     private final Environment settings;
-    private Workers workers;
+    private final Workers workers;
 
     Jobs(MetaStoreClient client, Environment settings) {
         this.queue = WorkQueue.on(client, "queue/");
         this.settings = settings;
+        this.workers = queue.consume(wantedWorkers(), job -> {
+            Thread.sleep(Long.parseLong(job.value()));
+            job.complete(tx -> tx.put("jobs/" + job.id(), "done by " + settings.getProperty("metastore.name")));
+        });
     }
 
-    @EventListener({ApplicationStartedEvent.class, ConfigChangedEvent.class})
-    synchronized void restart() {
-        if (workers != null) {
-            workers.close();
-        }
-        if (!"true".equals(settings.getProperty("scheduler.paused"))) {
-            workers = queue.consume(2, job -> {
-                Thread.sleep(Long.parseLong(job.value()));
-                job.complete(tx -> tx.put("jobs/" + job.id(), "done by " + settings.getProperty("metastore.name")));
-            });
-        }
+    @EventListener(ConfigChangedEvent.class)
+    void resize() {
+        workers.resize(wantedWorkers());
+    }
+
+    private int wantedWorkers() {
+        return "true".equals(settings.getProperty("scheduler.paused")) ? 0 : 2;
     }
 
     @Override

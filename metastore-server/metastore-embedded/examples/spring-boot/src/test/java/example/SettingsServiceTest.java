@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
@@ -25,8 +26,10 @@ import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.util.StringUtils;
 
+@Timeout(120)
 class SettingsServiceTest {
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    /** Longer than a test's own timeout, at which JUnit dumps all threads while the service is still running. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @TempDir
     Path dataDir;

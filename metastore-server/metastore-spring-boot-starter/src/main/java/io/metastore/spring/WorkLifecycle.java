@@ -42,6 +42,9 @@ final class WorkLifecycle implements SmartLifecycle, BeanPostProcessor, SmartIni
     /** This bean has the last phase, but so does every other by default. Within a phase, only a dependency sets the order. */
     @Override
     public void afterSingletonsInstantiated() {
+        if (Connection.isTrainingRun()) {
+            return; // the store is closed by now, so no lazy bean may be created
+        }
         timeout = Binder.get(environment).bind(TIMEOUT, Duration.class).orElseGet(() -> DEFAULT_TIMEOUT);
         beans.getBeansOfType(SmartLifecycle.class, false, false).forEach((name, other) -> {
             if (!name.equals(BEAN) && other.getPhase() == getPhase()) {

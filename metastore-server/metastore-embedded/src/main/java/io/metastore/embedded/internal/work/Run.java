@@ -34,7 +34,7 @@ public final class Run implements AutoCloseable {
     // Guarded by this.
     private boolean idle = true;
     private BooleanSupplier isRecording = () -> false;
-    private @Nullable Long outageNanos;
+    private @Nullable Long recordingNanos;
     private @Nullable Long interruptNanos;
 
     Run(Runs owner) {
@@ -116,12 +116,14 @@ public final class Run implements AutoCloseable {
     }
 
     private synchronized boolean cannotRecord() {
-        if (!isRecording.getAsBoolean() || owner.client.connectionState() == ConnectionState.CONNECTED) {
-            outageNanos = null;
-        } else if (outageNanos == null) {
-            outageNanos = System.nanoTime();
+        if (!isRecording.getAsBoolean()) {
+            recordingNanos = null;
+        } else if (recordingNanos == null) {
+            recordingNanos = System.nanoTime();
         }
-        return outageNanos != null && hasPassed(OUTAGE_GRACE, outageNanos);
+        return recordingNanos != null
+                && hasPassed(OUTAGE_GRACE, recordingNanos)
+                && owner.client.connectionState() != ConnectionState.CONNECTED;
     }
 
     private synchronized void interrupt(String reason) {

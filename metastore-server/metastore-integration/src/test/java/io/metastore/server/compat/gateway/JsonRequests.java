@@ -386,6 +386,7 @@ final class JsonRequests {
                 && !path.startsWith("/v3/lease/keepalive")
                 && !path.startsWith("/v3/cluster/member/")
                 && !path.startsWith("/v3/maintenance/downgrade")
+                && !path.startsWith("/v3/kv/compaction") // if the revision were dropped, it would be 0
                 && !path.startsWith("/v3/kv/range");
     }
 

@@ -135,8 +135,7 @@ public final class MvccStore implements AutoCloseable {
 
     /**
      * Reads one chunk of a large range. The query must be key-ordered, unfiltered and at a pinned
-     * revision (above 0). As in etcd, a sort target without an order sorts within the chunk, so
-     * chunks may repeat or omit keys.
+     * revision (above 0).
      * @param from the chunk's first key: the query's start, then {@link RangePage#next}
      * @param maxKeys the key limit; the chunk also ends with the entry that reaches half the read
      * memory limit

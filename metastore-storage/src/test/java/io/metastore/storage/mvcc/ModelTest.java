@@ -352,7 +352,6 @@ class ModelTest {
                     .setRangeEnd(rangeEnd())
                     .setRevision(Math.max(Math.max(1, model.compacted()), 1 + random.nextInt((int) model.revision())))
                     .setKeysOnly(random.nextBoolean())
-                    .setSortTarget(SortTarget.forNumber(random.nextInt(5)))
                     .build();
             RangeQuery query = RangeQuery.fromRequest(request);
             RangeResponse.Builder merged = RangeResponse.newBuilder();
@@ -372,11 +371,7 @@ class ModelTest {
                 next = page.next();
             }
             merged.setCount(store.mvcc.count(query.range(), request.getRevision()));
-            RangeResponse whole = model.range(request);
-            assertThat(merged.getCount()).isEqualTo(whole.getCount());
-            if (request.getSortTarget() == SortTarget.KEY) {
-                assertThat(merged.build()).isEqualTo(whole);
-            }
+            assertThat(merged.build()).isEqualTo(model.range(request));
         }
 
         private RangeRequest request() {

@@ -167,7 +167,7 @@ enum KnownDifference {
     STREAM_SORTED_WITHOUT_ORDER(
             "For a stream with a sort target but no order, etcd 3.7 sorts each chunk"
                     + " separately and continues after its last key, which duplicates or skips keys."
-                    + " MetaStore sorts a range that fits in one chunk, and refuses a larger one. The generator avoids this request.") {
+                    + " MetaStore sorts all keys, and sends one chunk. The generator avoids this request.") {
         @Override
         Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair;

@@ -181,7 +181,9 @@ class KnownDifferencesTest {
                     .setValue(ByteString.copyFrom(new byte[90_000]))
                     .build());
         }
-        assertThatThrownBy(() -> streamed(oldest)).hasMessageContaining(EtcdError.RANGE_STREAM_SORTED.text());
+        for (RangeRequest aboveAChunk : List.of(oldest, oldest.toBuilder().clearLimit().build())) {
+            assertThat(kv().rangeStream(aboveAChunk).next().getRangeResponse()).isEqualTo(kv().range(aboveAChunk));
+        }
     }
 
     /** A new password invalidates the token. Without it or the permission, the caller cannot delete its own key. */

@@ -93,12 +93,6 @@ public final class RangeReader {
             found.add(needsValues() ? version : source.slim(version));
             bytes += responseBytes(version);
         }
-        if (query.target() == SortTarget.VALUE) {
-            source.fill(found);
-        }
-        if (query.target() != SortTarget.KEY) {
-            sortAndLimit(found, order());
-        }
         BodyBuilder body = new BodyBuilder();
         append(body, found);
         return new RangePage(body.build(), found.size(), version == null ? null : version.key());

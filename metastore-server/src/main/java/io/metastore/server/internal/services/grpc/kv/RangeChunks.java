@@ -1,11 +1,11 @@
 package io.metastore.server.internal.services.grpc.kv;
 
-import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangePage;
 import io.metastore.storage.mvcc.RangeQuery;
+import io.metastore.storage.mvcc.RangeResult;
 import io.metastore.storage.mvcc.ResponseBody;
 import org.jspecify.annotations.Nullable;
 
@@ -64,15 +64,12 @@ final class RangeChunks {
         return page.body();
     }
 
-    /** A sort needs the whole range, so that must fit in one chunk. */
+    /** A sort needs the whole range, so the only chunk is the response to a Range. The stream repeats its count. */
     private ResponseBody readSorted(Key from) {
-        RangePage page = store.page(query, from, Integer.MAX_VALUE, 2L * targetBytes);
-        if (page.next() != null) {
-            throw EtcdError.RANGE_STREAM_SORTED.exception();
-        }
+        RangeResult sorted = store.range(query);
         left = 0;
-        next = page.kvs() < count ? from : null;
-        return page.body();
+        next = sorted.more() ? from : null;
+        return sorted.body();
     }
 
     /**

@@ -125,7 +125,7 @@ final class Attempt implements Transaction {
         long start = System.nanoTime();
         try {
             // A thread of a fork-join pool runs unrelated tasks while it waits.
-            return FunctionScope.run(false, request);
+            return FunctionScope.run(null, request);
         } catch (MetaStoreException failure) {
             if (!isRepeatable(failure)) {
                 throw Errors.withoutEffect(failure);

@@ -1,14 +1,16 @@
 package io.metastore.embedded.internal.transactions;
 
 import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.client.Txn;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Marks the threads that are running a transaction's function. A write of their own would be repeated after each conflict. */
 public final class FunctionScope {
-    private static final ThreadLocal<Boolean> INSIDE = new ThreadLocal<>();
+    private static final ThreadLocal<Attempt> INSIDE = new ThreadLocal<>();
 
     private FunctionScope() {}
 
@@ -30,8 +32,14 @@ public final class FunctionScope {
         }
     }
 
-    static <T extends @Nullable Object> T run(boolean inside, Supplier<T> code) {
-        boolean before = INSIDE.get() != null;
+    /** Returns the run that a transaction records to, also if an application's decorator has wrapped it. Empty for a mock. */
+    static Optional<Attempt> attemptOf(Transaction tx) {
+        return tx instanceof Attempt attempt ? Optional.of(attempt) : Optional.ofNullable(INSIDE.get());
+    }
+
+    /** Runs code inside this run's function, or outside of any if it is null. */
+    static <T extends @Nullable Object> T run(@Nullable Attempt inside, Supplier<T> code) {
+        Attempt before = INSIDE.get();
         set(inside);
         try {
             return code.get();
@@ -40,9 +48,9 @@ public final class FunctionScope {
         }
     }
 
-    private static void set(boolean inside) {
-        if (inside) {
-            INSIDE.set(true);
+    private static void set(@Nullable Attempt inside) {
+        if (inside != null) {
+            INSIDE.set(inside);
         } else {
             INSIDE.remove();
         }

@@ -1,5 +1,7 @@
 package io.metastore.embedded.internal.transactions;
 
+import static io.metastore.embedded.internal.transactions.FunctionScope.attemptOf;
+
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
@@ -7,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.keys.Namespace;
 import io.metastore.embedded.internal.leases.Leases;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
@@ -47,51 +50,46 @@ public final class Transactions {
 
     /** Rejects a transaction in which the keys of a recipe would be other keys than through its client. Sends no request. */
     public static void requireNamespaceOf(MetaStoreClient client, Transaction tx, String recipe) {
-        if (tx instanceof Attempt given) {
-            // An empty transaction shows the namespace, also through an application's decorator of the client.
-            client.transact(empty -> {
-                if (empty instanceof Attempt own && !own.namespace().equals(given.namespace())) {
-                    throw new IllegalArgumentException("%s has the namespace \"%s\", but the transaction has \"%s\""
-                            .formatted(
-                                    recipe,
-                                    own.namespace().root().toStringUtf8(),
-                                    given.namespace().root().toStringUtf8()));
-                }
-                return true;
-            });
-        }
+        attemptOf(tx).map(Attempt::namespace).ifPresent(given -> requireNamespaceOf(client, given, recipe));
+    }
+
+    /** An empty transaction shows the namespace, also through an application's decorator of the client. */
+    private static void requireNamespaceOf(MetaStoreClient client, Namespace given, String recipe) {
+        client.transact(empty -> {
+            Namespace own = attemptOf(empty).map(Attempt::namespace).orElse(given);
+            if (!own.equals(given)) {
+                throw new IllegalArgumentException("%s has the namespace \"%s\", but the transaction has \"%s\""
+                        .formatted(
+                                recipe, own.root().toStringUtf8(), given.root().toStringUtf8()));
+            }
+            return true;
+        });
     }
 
     /** Makes the server refuse the transaction unless it accepts a request with so many copies of this key, and so many other bytes. */
     public static void requireRoom(Transaction tx, String key, int copies, long otherBytes) {
-        if (tx instanceof Attempt attempt) {
-            attempt.requireRoom(key, copies, otherBytes);
-        }
+        attemptOf(tx).ifPresent(attempt -> attempt.requireRoom(key, copies, otherBytes));
     }
 
     /** Records that a job was not added, because its ID is known. */
     public static void markDropsJob(Transaction tx) {
-        if (tx instanceof Attempt attempt) {
-            attempt.dropsJob = true;
-        }
+        attemptOf(tx).ifPresent(attempt -> attempt.dropsJob = true);
     }
 
     /** Whether the transaction has dropped a job, and has put its value nowhere else either. */
     public static boolean onlyDropsJob(Transaction tx) {
-        return tx instanceof Attempt attempt && attempt.dropsJob && !attempt.hasPut();
+        return attemptOf(tx)
+                .map(attempt -> attempt.dropsJob && !attempt.hasPut())
+                .orElse(false);
     }
 
     /** Makes the transaction fail with {@link io.metastore.embedded.client.QueueFullException} if the store is nearly full. */
     public static void markAddsJob(Transaction tx) {
-        if (tx instanceof Attempt attempt) {
-            attempt.addsJob = true;
-        }
+        attemptOf(tx).ifPresent(attempt -> attempt.addsJob = true);
     }
 
     /** Undoes {@link #markAddsJob}. A job that adds a successor must be able to complete, or its queue could not be drained. */
     public static void markCompletesJob(Transaction tx) {
-        if (tx instanceof Attempt attempt) {
-            attempt.addsJob = false;
-        }
+        attemptOf(tx).ifPresent(attempt -> attempt.addsJob = false);
     }
 }

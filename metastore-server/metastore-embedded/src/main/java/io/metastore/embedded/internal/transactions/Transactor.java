@@ -78,7 +78,7 @@ final class Transactor {
                 Attempt attempt = new Attempt(kv, 0);
                 T result;
                 try {
-                    result = FunctionScope.run(true, () -> function.apply(attempt));
+                    result = FunctionScope.run(attempt, () -> function.apply(attempt));
                 } catch (RuntimeException thrown) {
                     if (finish(attempt)) {
                         throw thrown;

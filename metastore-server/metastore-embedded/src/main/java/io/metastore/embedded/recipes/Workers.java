@@ -29,8 +29,8 @@ public final class Workers implements AutoCloseable {
     @FunctionalInterface
     public interface Handler {
         /**
-         * Returning completes the job, unless the handler has called {@code complete} or {@code close} itself. Throwing fails the
-         * attempt, and a {@link JobFailedException} also decides about the next one.
+         * Returning completes the job, unless the handler has called {@code complete} or {@code close} itself, or a stop has
+         * interrupted it. Throwing fails the attempt, and a {@link JobFailedException} also decides about the next one.
          */
         void handle(Claim job) throws Exception;
     }
@@ -118,7 +118,7 @@ public final class Workers implements AutoCloseable {
             if (next.isPresent()) {
                 try (Claim job = next.get()) {
                     run.markBusy(() -> job.wasCompletionTried() && job.isOpen());
-                    run(job);
+                    run(job, run);
                 }
             }
         } catch (InterruptedException whileIdle) {
@@ -140,7 +140,7 @@ public final class Workers implements AutoCloseable {
         }
     }
 
-    private void run(Claim job) {
+    private void run(Claim job, Run run) {
         if (job.attempt() > maxAttempts) {
             bury(
                     job,
@@ -153,6 +153,9 @@ public final class Workers implements AutoCloseable {
         try {
             handler.handle(job);
             if (!job.wasCompletionTried()) {
+                if (run.wasInterrupted()) { // the handler may have swallowed the interrupt, and skipped its work
+                    throw new InterruptedException("a stop has interrupted the handler");
+                }
                 job.complete();
             }
         } catch (Throwable thrown) { // an Error of one job must not stop its worker

@@ -102,6 +102,26 @@ class WorkersTest {
     }
 
     @Test
+    void handlerThatReturnsAfterTheInterruptOfAStopHasNotCompletedItsJob() throws Exception {
+        queue.add("job");
+        CompletableFuture<Thread> worker = new CompletableFuture<>();
+        Workers workers = queue.consume(1, job -> {
+            worker.complete(Thread.currentThread());
+            try {
+                Thread.sleep(LONG);
+            } catch (InterruptedException swallowed) {
+                // The work is not done.
+            }
+        });
+        Thread thread = worker.get();
+
+        workers.close(Duration.ofMillis(10));
+        thread.join();
+
+        assertThat(queue.size()).isOne();
+    }
+
+    @Test
     @Tag("long")
     void closingDoesNotWaitForACompletionWithoutAQuorum() throws Exception {
         try (TestCluster cluster = TestCluster.start(1)) {

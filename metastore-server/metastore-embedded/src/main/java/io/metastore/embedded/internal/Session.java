@@ -18,7 +18,7 @@ record Session(KvCalls kv, WatchGroups watchGroups, Leases leases, Transactions 
         Invoker streams = rpc.invoker().withTimeout(Comparators.max(rpc.timeout(), ClientRuntime.DEFAULT_TIMEOUT));
         WatchGroups watches = new WatchGroups(rpc.runtime(), streams);
         Leases leases = new Leases(rpc.runtime(), streams);
-        return new Session(new KvCalls(rpc, namespace), watches, leases, new Transactions(leases));
+        return new Session(new KvCalls(rpc, namespace), watches, leases, new Transactions(rpc.runtime(), leases));
     }
 
     Session with(KvCalls view) {

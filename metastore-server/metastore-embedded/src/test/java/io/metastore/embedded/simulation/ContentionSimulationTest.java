@@ -4,10 +4,8 @@ import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.api.Reserved;
 import io.metastore.api.rpc.TxnRequest;
-import io.metastore.embedded.Checks;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
@@ -16,6 +14,8 @@ import io.metastore.embedded.internal.calls.ClientRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -32,7 +32,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Searches for a history in which contending transactions make no progress, or cost too much, once the faults have stopped. The seed
- * chooses the faults, the latencies and the keys, and the threads their order. Options: {@code -Dseed} and {@code -Dcontention.seeds}.
+ * chooses the faults, the latencies and the keys, and the threads their order. All durations are those of a {@link SimulatedClock}.
+ * Options: {@code -Dseed} and {@code -Dcontention.seeds}.
  */
 @Tag("long")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
@@ -40,8 +41,9 @@ class ContentionSimulationTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
     private final SimulatedStore store = new SimulatedStore();
-    private final ClientRuntime runtime = new ClientRuntime();
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final SimulatedClock clock = new SimulatedClock();
+    private final ClientRuntime runtime = new ClientRuntime(clock::sleep, clock::nanoTime);
+    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(clock::newThread);
     private final AtomicInteger writes = new AtomicInteger();
 
     /** The mean time that a write takes to reach the store. */
@@ -60,6 +62,7 @@ class ContentionSimulationTest {
     void close() {
         threads.shutdownNow();
         runtime.close();
+        clock.close();
         store.close();
     }
 
@@ -113,7 +116,7 @@ class ContentionSimulationTest {
                 Reason.UNAVAILABLE,
                 () -> client.withTimeout(SHORT_TIMEOUT).transact(tx -> {
                     add(tx, "shared", tx.getLong("rate"));
-                    Checks.elsewhere(() -> clients.getLast().transact(rival -> add(rival, "rate", 1)));
+                    elsewhere(() -> clients.getLast().transact(rival -> add(rival, "rate", 1)));
                     return losses.incrementAndGet();
                 })));
         inParallel(3, caller -> {
@@ -200,8 +203,8 @@ class ContentionSimulationTest {
         return response;
     }
 
-    private static void travel(Duration mean, Random random) {
-        Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(random.nextLong(2 * mean.toNanos())));
+    private void travel(Duration mean, Random random) {
+        clock.sleep(Duration.ofNanos(random.nextLong(2 * mean.toNanos())));
     }
 
     private static long add(Transaction tx, String key, long delta) {
@@ -210,14 +213,20 @@ class ContentionSimulationTest {
         return sum;
     }
 
-    /** Fails if a caller throws. */
+    /** Writes beside a transaction's function, whose own thread may not. */
+    private void elsewhere(Runnable write) {
+        CompletableFuture.runAsync(write, threads).join();
+    }
+
+    /** Fails if a caller throws. A thread of the clock starts the callers, so that they start at the same time. */
     private void inParallel(int callers, Caller caller) throws Exception {
-        for (Future<?> call : IntStream.range(0, callers)
-                .mapToObj(index -> threads.submit(() -> {
+        List<Callable<Integer>> calls = IntStream.range(0, callers)
+                .<Callable<Integer>>mapToObj(index -> () -> {
                     caller.run(index);
                     return index;
-                }))
-                .toList()) {
+                })
+                .toList();
+        for (Future<Integer> call : threads.submit(() -> threads.invokeAll(calls)).get()) {
             call.get();
         }
     }

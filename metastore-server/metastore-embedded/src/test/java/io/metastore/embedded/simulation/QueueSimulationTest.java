@@ -102,7 +102,7 @@ class QueueSimulationTest {
                     }))
                     .toList();
             for (Future<Boolean> finished : histories) {
-                finished.get();
+                finished.get(3, TimeUnit.MINUTES);
             }
         } finally {
             threads.shutdownNow();

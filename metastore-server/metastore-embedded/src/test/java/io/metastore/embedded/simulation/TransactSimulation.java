@@ -95,7 +95,7 @@ final class TransactSimulation implements AutoCloseable {
         this.network = new FaultyNetwork(
                 random, focus == Focus.MIXED ? 40 : 5, (method, request) -> handle(request), this::disturb);
         for (int i = 0; i < CLIENTS; i++) {
-            runtimes.add(new ClientRuntime(pause -> {}));
+            runtimes.add(new ClientRuntime(pause -> {}, System::nanoTime));
             idleClients.add(network.connect(runtimes.get(i), null).withTimeout(Duration.ofHours(1)));
         }
     }

@@ -20,6 +20,7 @@ import java.util.concurrent.ThreadPoolExecutor.AbortPolicy;
 import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
@@ -52,17 +53,24 @@ public final class ClientRuntime implements AutoCloseable {
     private final QueuedEvents queuedEvents = new QueuedEvents();
     private final ScanOrigins scanOrigins = new ScanOrigins();
     private final Consumer<Duration> sleeper;
+    private final LongSupplier clock;
     private volatile @Nullable ClientMetrics metrics;
     private volatile @Nullable WorkGroup workGroup;
     private volatile boolean closed;
 
     public ClientRuntime() {
-        this(Futures::sleep);
+        this(Futures::sleep, System::nanoTime);
     }
 
-    /** Lets a simulation skip the pauses between attempts. */
-    public ClientRuntime(Consumer<Duration> sleeper) {
+    /** Lets a simulation control the pauses and the timeouts of transactions. */
+    public ClientRuntime(Consumer<Duration> sleeper, LongSupplier clock) {
         this.sleeper = sleeper;
+        this.clock = clock;
+    }
+
+    /** The clock by which {@link #sleep} pauses. */
+    public long nanoTime() {
+        return clock.getAsLong();
     }
 
     /** Pauses the caller between two attempts. */

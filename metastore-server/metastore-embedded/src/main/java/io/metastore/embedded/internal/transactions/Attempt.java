@@ -122,7 +122,7 @@ final class Attempt implements Transaction {
 
     /** Nothing was sent that could take effect, so every failure is a rejection. */
     private <T> T read(Supplier<T> request) {
-        long start = System.nanoTime();
+        long start = kv.rpc().runtime().nanoTime();
         try {
             // A thread of a fork-join pool runs unrelated tasks while it waits.
             return FunctionScope.run(null, request);

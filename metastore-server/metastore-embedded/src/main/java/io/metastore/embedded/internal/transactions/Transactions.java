@@ -8,6 +8,7 @@ import com.google.common.cache.LoadingCache;
 import com.google.protobuf.ByteString;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.Transaction;
+import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.keys.Namespace;
 import io.metastore.embedded.internal.leases.Leases;
@@ -25,7 +26,7 @@ public final class Transactions {
             CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(() -> new ReentrantLock(true)));
 
     /** When the holder of any turn last committed. A holder can be waiting for another turn, so each waiter depends on all of them. */
-    volatile long progressNanos = System.nanoTime();
+    volatile long progressNanos;
 
     /** A transaction that runs alone has lost to another client, so a turn would not help it. */
     final AtomicInteger running = new AtomicInteger();
@@ -35,8 +36,9 @@ public final class Transactions {
     volatile long queueFullUntilNanos = System.nanoTime();
     volatile long storeFullUntilNanos = System.nanoTime();
 
-    public Transactions(Leases leases) {
+    public Transactions(ClientRuntime runtime, Leases leases) {
         this.markers = new CommitMarkers(leases);
+        this.progressNanos = runtime.nanoTime();
     }
 
     public <T extends @Nullable Object> T run(KvCalls kv, Function<Transaction, T> function) {

@@ -87,7 +87,7 @@ final class Transactor {
                 }
                 if (finish(attempt) && commit(kv, attempt)) {
                     if (!turns.isEmpty()) {
-                        shared.progressNanos = System.nanoTime();
+                        shared.progressNanos = now();
                     }
                     return result;
                 }
@@ -106,7 +106,7 @@ final class Transactor {
 
     /** Returns false if the function must run again. */
     private boolean commit(KvCalls kv, Attempt attempt) {
-        long start = System.nanoTime();
+        long start = now();
         try {
             if (attempt.writtenKeys().isEmpty() ? confirm(kv, attempt) : write(kv, attempt)) {
                 return true;
@@ -119,7 +119,7 @@ final class Transactor {
         if (turns.isEmpty() && !attempt.writtenKeys().isEmpty() && shared.running.get() > 1) {
             awaitTurns(attempt);
         } else {
-            backOff(System.nanoTime() - start);
+            backOff(now() - start);
         }
         return false;
     }
@@ -244,8 +244,8 @@ final class Transactor {
      */
     private void sleep(Duration pause) {
         if (firstLossNanos == null) {
-            firstLossNanos = turns.isEmpty() ? null : System.nanoTime();
-        } else if (System.nanoTime() - firstLossNanos + pause.toNanos() > timeoutNanos / TURN_SLICES) {
+            firstLossNanos = turns.isEmpty() ? null : now();
+        } else if (now() - firstLossNanos + pause.toNanos() > timeoutNanos / TURN_SLICES) {
             releaseTurns();
         }
         try {
@@ -263,7 +263,11 @@ final class Transactor {
     }
 
     private long nanosLeft() {
-        return timeoutNanos - (System.nanoTime() - requireNonNull(troubleNanos));
+        return timeoutNanos - (now() - requireNonNull(troubleNanos));
+    }
+
+    private long now() {
+        return caller.rpc().runtime().nanoTime();
     }
 
     private boolean isAnyTurnTaken(Attempt attempt) {

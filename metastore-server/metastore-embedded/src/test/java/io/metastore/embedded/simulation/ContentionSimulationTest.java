@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -150,6 +151,33 @@ class ContentionSimulationTest {
                         .mapToLong(account -> tx.getLong("account" + account))
                         .sum()))
                 .isZero();
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void waitBehindABlockedFunctionEndsWhileOthersCommit(long seed) throws Exception {
+        MetaStoreClient client = clientsAfterFaults(seed, 1).getFirst();
+        MetaStoreClient impatient = client.withTimeout(Duration.ofMillis(200));
+        Runnable rival = () -> impatient.transact(tx -> add(tx, "blocked", 1));
+        AtomicInteger runs = new AtomicInteger();
+        AtomicBoolean hasEnded = new AtomicBoolean();
+
+        inParallel(4, caller -> {
+            if (caller == 0) {
+                client.transact(tx -> {
+                    add(tx, "blocked", 1);
+                    // The first run loses. The second has the turn, and waits for a call that needs it.
+                    boolean isFirst = runs.incrementAndGet() == 1;
+                    elsewhere(isFirst ? rival : () -> assertRejected(Reason.UNAVAILABLE, rival::run));
+                    return isFirst;
+                });
+                hasEnded.set(true);
+            }
+            for (int i = 0; i < 1000 && !hasEnded.get(); i++) {
+                client.transact(tx -> add(tx, "hot", 1));
+            }
+            assertThat(hasEnded).isTrue();
+        });
     }
 
     /** For a user with few permissions, the creation of a marker checks all earlier ones. */

@@ -19,11 +19,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The state that the transactions of one login share. Thread-safe. */
 public final class Transactions {
+    /** The right to write a key before the other transactions of this client. */
+    static final class Turn {
+        final ReentrantLock lock = new ReentrantLock(true);
+
+        /** Since when the holder has had all its turns. Null while it waits for another, or there is no holder. */
+        volatile @Nullable Long inUseNanos;
+    }
+
     final CommitMarkers markers;
 
     /** After a conflict, transactions that write the same key take turns. Otherwise all but one would fail each time. */
-    final LoadingCache<ByteString, ReentrantLock> turns =
-            CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(() -> new ReentrantLock(true)));
+    final LoadingCache<ByteString, Turn> turns =
+            CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(Turn::new));
 
     /** When the holder of any turn last committed. A holder can be waiting for another turn, so each waiter depends on all of them. */
     volatile long progressNanos;

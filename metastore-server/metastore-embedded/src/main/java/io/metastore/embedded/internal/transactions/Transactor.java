@@ -19,13 +19,13 @@ import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.keys.KvCalls;
+import io.metastore.embedded.internal.transactions.Transactions.Turn;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +48,7 @@ final class Transactor {
     private final Transactions shared;
     private final KvCalls caller;
     private final long timeoutNanos;
-    private final List<ReentrantLock> turns = new ArrayList<>();
+    private final List<Turn> turns = new ArrayList<>();
 
     /** The start of the first request that failed or met a conflict. The timeout counts from there. */
     private @Nullable Long troubleNanos;
@@ -273,7 +273,7 @@ final class Transactor {
     private boolean isAnyTurnTaken(Attempt attempt) {
         return attempt.writtenKeys().stream()
                 .map(shared.turns::getIfPresent)
-                .anyMatch(turn -> turn != null && (turn.isLocked() || turn.hasQueuedThreads()));
+                .anyMatch(turn -> turn != null && (turn.lock.isLocked() || turn.lock.hasQueuedThreads()));
     }
 
     /**
@@ -283,27 +283,38 @@ final class Transactor {
     private void awaitTurns(Attempt attempt) {
         try {
             for (ByteString key : attempt.writtenKeys()) {
-                ReentrantLock turn = shared.turns.getUnchecked(key);
+                Turn turn = shared.turns.getUnchecked(key);
                 boolean taken;
                 do {
-                    taken = turn.tryLock(nanosLeft(), TimeUnit.NANOSECONDS);
+                    taken = turn.lock.tryLock(nanosLeft(), TimeUnit.NANOSECONDS);
                     if (taken) {
                         turns.add(turn);
                     }
-                    long progress = shared.progressNanos;
+                    long progress = lastProgressFor(turn);
                     if (firstLossNanos == null && progress - requireNonNull(troubleNanos) > 0) {
                         troubleNanos = progress;
                     }
                     requireTime(progress, conflicts());
                 } while (!taken);
             }
+            turns.forEach(turn -> turn.inUseNanos = now());
         } catch (InterruptedException interrupted) {
             throw Errors.withoutEffect(Futures.interrupted(interrupted));
         }
     }
 
+    /** A holder that has all its turns depends on no other. If its function blocks, their commits must not prolong the wait for it. */
+    private long lastProgressFor(Turn turn) {
+        long anyCommit = shared.progressNanos;
+        Long inUse = turn.inUseNanos;
+        return inUse != null && inUse - anyCommit < 0 ? inUse : anyCommit;
+    }
+
     private void releaseTurns() {
-        turns.forEach(ReentrantLock::unlock);
+        for (Turn turn : turns) {
+            turn.inUseNanos = null;
+            turn.lock.unlock();
+        }
         turns.clear();
     }
 }

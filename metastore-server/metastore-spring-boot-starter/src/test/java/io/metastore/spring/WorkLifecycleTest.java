@@ -14,17 +14,22 @@ import io.metastore.embedded.recipes.WorkQueue;
 import io.metastore.embedded.recipes.Workers;
 import java.time.Duration;
 import java.time.ZoneOffset;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
@@ -244,6 +249,69 @@ class WorkLifecycleTest {
             app.start();
             await("both have run", () -> EVENTS.containsAll(List.of("second", "task")));
         }
+    }
+
+    record Delivered(String id) {}
+
+    /** Delivers each job to an event listener, which Spring registers only after all beans exist. */
+    static class Webhooks {
+        static final int BACKLOG = 20;
+
+        static void addBacklog(WorkQueue queue) {
+            IntStream.range(0, BACKLOG).forEach(_ -> queue.add("event"));
+        }
+
+        @Bean
+        MetaStoreClient client() {
+            return outside.client();
+        }
+
+        @Bean
+        WorkQueue webhooks(MetaStoreClient client) {
+            return WorkQueue.on(client, "q/");
+        }
+
+        @Bean
+        Workers senders(WorkQueue webhooks, ApplicationEventPublisher publisher) {
+            return webhooks.consume(2, job -> {
+                Thread.sleep(20);
+                publisher.publishEvent(new Delivered(job.id()));
+            });
+        }
+
+        @Bean
+        @DependsOn("senders")
+        String slow(WorkQueue webhooks) throws InterruptedException {
+            addBacklog(webhooks);
+            Thread.sleep(QUIET_MILLIS);
+            return "";
+        }
+
+        @EventListener
+        void onDelivery(Delivered event) {
+            EVENTS.add(event.id());
+        }
+    }
+
+    @Test
+    void rollingRestartWithABacklogLosesNoEvent() throws Exception {
+        WorkQueue queue = WorkQueue.on(outside.client(), "q/");
+        Deque<ConfigurableApplicationContext> instances = new ArrayDeque<>();
+        try {
+            instances.add(start(Webhooks.class));
+            instances.add(start(Webhooks.class));
+            for (int restart = 0; restart < 2; restart++) {
+                Webhooks.addBacklog(queue);
+                instances.removeFirst().close();
+                instances.add(start(Webhooks.class));
+            }
+            await("the queue is empty", () -> queue.size() == 0);
+        } finally {
+            instances.forEach(ConfigurableApplicationContext::close);
+        }
+
+        // Each of the four starts and two stops had a backlog.
+        assertThat(EVENTS).hasSize(6 * Webhooks.BACKLOG).doesNotHaveDuplicates();
     }
 
     private static List<String> twoEvents() throws InterruptedException {

@@ -87,7 +87,6 @@ final class Identified {
             locked.listeners().clients().listen();
         }
         RunningDriver exits = watchExits(locked, cluster, state);
-        exits.history().restoredFrom(Origin.digestIn(data.directory().resolve("member")));
         JoinRequests joins = new JoinRequests(context.config(), locked.dialer());
         PeerNetwork network = listenToPeers(locked, cluster, state, exits, joins);
         PeerHashes hashes = new PeerHashes(
@@ -136,6 +135,7 @@ final class Identified {
         StartContext context = locked.context();
         RunningDriver exits = locked.driver()
                 .watch(state, cluster.effective(), cluster.seat(), LevelServices.isRestored(state), cluster.forced());
+        exits.history().restoredFrom(Origin.digestIn(locked.data().directory().resolve("member")));
         var _ = exits.exit().thenAccept(context.exit()::complete);
         var unusedRemoval = exits.removal().thenRun(context::removed);
         return exits;

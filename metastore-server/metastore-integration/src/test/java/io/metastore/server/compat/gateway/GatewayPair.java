@@ -50,11 +50,12 @@ final class GatewayPair implements AutoCloseable {
             throw new IOException(request.toString(), failure);
         }
         String actual = JsonAnswers.comparable(responses.ours());
-        boolean keysOnly =
-                KEYS_ONLY.matcher(new String(request.body(), ISO_8859_1)).find();
-        assertThat(keysOnly ? JsonAnswers.withoutKeysOnlyLeases(actual) : actual)
-                .as("%s", request)
-                .isEqualTo(JsonAnswers.comparable(responses.etcds()));
+        String expected = JsonAnswers.comparable(responses.etcds());
+        // If the field is false, etcd too reports the lease of a key with an empty value.
+        if (!actual.equals(expected) && KEYS_ONLY.matcher(new String(request.body(), ISO_8859_1)).find()) {
+            actual = JsonAnswers.withoutKeysOnlyLeases(actual);
+        }
+        assertThat(actual).as("%s", request).isEqualTo(expected);
         return responses;
     }
 

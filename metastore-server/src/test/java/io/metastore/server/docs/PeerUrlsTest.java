@@ -13,7 +13,7 @@ class PeerUrlsTest {
 
     /** A peer secret gives TLS on http URLs. */
     private static final Pattern SECRET =
-            Pattern.compile("--peer-secret-file=|\\.peerSecret\\(|metastore\\.peer-secret=");
+            Pattern.compile("--peer-secret-file=|peer-secret-file: |\\.peerSecret\\(|metastore\\.peer-secret=");
 
     @Test
     void examplesThatSpanHostsUsePeerTls() {

@@ -1,5 +1,6 @@
 # Generated from the chart by metastore-server/packaging/manifest. Do not edit it in the source tree.
-# Three members without TLS, which a NetworkPolicy limits to clients of their namespace.
+# Three members without client TLS, which a NetworkPolicy limits to clients of their namespace.
+# First create their secret: kubectl create secret generic metastore-peers --from-literal=secret="$(openssl rand -hex 32)"
 # Set the image, and see docs/operations/security.md before storing real data.
 # The volumes keep the 10Gi of earlier releases, because Kubernetes refuses to change that. For a new cluster, set 20Gi.
 ---
@@ -106,6 +107,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/metastore}
             - {name: tmp, mountPath: /tmp}
+            - {name: shared, mountPath: /etc/metastore/shared, readOnly: true}
           args:
             - --name=$(POD)
             - --data-dir=/var/lib/metastore/data
@@ -118,6 +120,7 @@ spec:
             - --initial-cluster-state=auto
             - --quota-backend-bytes=2147483648
             - --auto-compaction-mode=quota
+            - --peer-secret-file=/etc/metastore/shared/secret
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -137,6 +140,7 @@ spec:
             timeoutSeconds: 5
       volumes:
         - {name: tmp, emptyDir: {}}
+        - {name: shared, secret: {secretName: "metastore-peers", defaultMode: 288}} # 0440
   volumeClaimTemplates:
     - metadata:
         name: data

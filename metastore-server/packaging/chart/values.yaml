@@ -37,9 +37,8 @@ tls:
   # It replaces sharedSecret.
   peerSecret: ""
 
-# Mutual TLS between the members, from one secret. To turn it off later, see docs/operations/enable-peer-tls.md.
+# Mutual TLS between the members, from one secret.
 sharedSecret:
-  enabled: true
   # A Secret with the key "secret". By default the chart generates NAME-peers once, which needs access to the cluster.
   existingSecret: ""
 

@@ -52,9 +52,9 @@ resources:
 {{ if .Values.tls.peerSecret }}https{{ else }}http{{ end }}
 {{- end }}
 
-{{/* The name of the Secret for --peer-secret-file; empty if there is none. */}}
+{{/* The name of the Secret for --peer-secret-file; empty with peer certificates. */}}
 {{- define "metastore.sharedSecret" -}}
-{{- if and .Values.sharedSecret.enabled (not .Values.tls.peerSecret) }}
+{{- if not .Values.tls.peerSecret }}
 {{- .Values.sharedSecret.existingSecret | default (print (include "metastore.name" .) "-peers") }}
 {{- end }}
 {{- end }}

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -29,12 +30,16 @@ public final class LeaderElection {
 
     static List<String> run() throws Exception {
         Map<String, URI> peers = Map.of("a", freeUrl(), "b", freeUrl(), "c", freeUrl());
+        String secret = UUID.randomUUID().toString();
         List<MetaStore> stores = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(peers.size());
         try {
             List<Future<Boolean>> terms = new ArrayList<>();
             for (String name : peers.keySet()) {
-                MetaStore store = MetaStore.inMemory().cluster(name, peers).startAsync();
+                MetaStore store = MetaStore.inMemory()
+                        .cluster(name, peers)
+                        .peerSecret(secret)
+                        .startAsync();
                 stores.add(store);
                 terms.add(threads.submit(
                         () -> leadOnce(name, store.whenReady().get().client())));

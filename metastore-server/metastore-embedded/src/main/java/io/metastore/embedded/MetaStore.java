@@ -10,7 +10,6 @@ import io.metastore.embedded.internal.member.Join;
 import io.metastore.embedded.internal.member.LocalMember;
 import io.metastore.embedded.internal.member.LocalRouter;
 import io.metastore.embedded.internal.setup.Flags;
-import io.metastore.embedded.internal.setup.PeerExposure;
 import io.metastore.embedded.internal.setup.TempDirectory;
 import io.metastore.embedded.internal.tracing.TracingRouter;
 import io.metastore.embedded.metrics.MetricsSink;
@@ -227,7 +226,6 @@ public final class MetaStore implements AutoCloseable {
         private final Map<Flag, String> flags = new EnumMap<>(Flag.class);
         private @Nullable MetaStoreClient joinThrough;
         private boolean clustered;
-        private boolean plaintextPeers;
         private @Nullable Path backup;
         private @Nullable PeerSecrets peerSecrets;
         private @Nullable MetricsSink metrics;
@@ -262,7 +260,7 @@ public final class MetaStore implements AutoCloseable {
          * that they have no data either. To grow a cluster, add a name and start that member.
          *
          * <p>The member listens on its own peer URL. If that URL has a DNS name, also set {@code --listen-peer-urls} to an IP address.
-         * A peer URL outside loopback needs {@link #peerSecret}, peer certificates or {@link #allowPlaintextPeers}.
+         * It needs {@link #peerSecret} or peer certificates, at any address.
          *
          * @param name this member's key in {@code peerUrls}
          * @param peerUrls the name and peer URL of every member; the same on all of them
@@ -311,12 +309,6 @@ public final class MetaStore implements AutoCloseable {
          */
         public Builder peerSecret(String secret) {
             peerSecrets = PeerSecrets.parse(secret);
-            return this;
-        }
-
-        /** Allows peer URLs outside loopback without a secret or certificates. Any host that reaches them may then be able to join. */
-        public Builder allowPlaintextPeers() {
-            plaintextPeers = true;
             return this;
         }
 
@@ -441,11 +433,14 @@ public final class MetaStore implements AutoCloseable {
             if (backup != null && joinThrough != null) {
                 throw new IllegalArgumentException("a member that joins a running cluster cannot start from a backup");
             }
-            if (clustered && peerSecrets == null && !plaintextPeers) {
-                PeerExposure.check(all);
-            }
             if (canHeal(all)) {
                 all.putIfAbsent(Flag.INITIAL_CLUSTER_STATE, "auto");
+            }
+            if ("auto".equals(all.get(Flag.INITIAL_CLUSTER_STATE)) && !hasSecretOrCa(all)) {
+                throw new IllegalArgumentException(
+                        "a member of a cluster needs a peer secret or peer certificates, or any"
+                                + " host could join and read all keys. Add .peerSecret(secret), or with Spring Boot metastore.peer-secret,"
+                                + " with the same output of openssl rand -hex 32 on every member");
             }
             String clientUrls = all.getOrDefault(Flag.LISTEN_CLIENT_URLS, "");
             if (!clientUrls.isEmpty()) {
@@ -470,6 +465,13 @@ public final class MetaStore implements AutoCloseable {
                 temporary.close();
                 throw invalid;
             }
+        }
+
+        /** The server checks the details. This check names the library's settings, and precedes a join. */
+        private boolean hasSecretOrCa(Map<Flag, String> all) {
+            return peerSecrets != null
+                    || !all.getOrDefault(Flag.PEER_SECRET_FILE, "").isEmpty()
+                    || !all.getOrDefault(Flag.PEER_TRUSTED_CA_FILE, "").isEmpty();
         }
 
         /** Peers must be able to find the member again, and no other tool may manage the membership. */

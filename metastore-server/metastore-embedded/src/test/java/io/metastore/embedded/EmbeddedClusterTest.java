@@ -11,6 +11,7 @@ import io.metastore.embedded.client.Query;
 import io.metastore.embedded.recipes.LeaderLatch;
 import io.metastore.embedded.recipes.Registration;
 import io.metastore.embedded.testing.Ports;
+import io.metastore.embedded.testing.TestCluster;
 import io.metastore.server.internal.base.files.FileTrees;
 import java.net.URI;
 import java.nio.file.Files;
@@ -38,6 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
 class EmbeddedClusterTest {
+    private static final String SECRET = "s".repeat(32);
+
     private final Map<String, URI> peers = Map.of("a", Ports.freeUrl(), "b", Ports.freeUrl(), "c", Ports.freeUrl());
     private final Map<String, MetaStore> running = new HashMap<>();
 
@@ -51,7 +54,7 @@ class EmbeddedClusterTest {
     }
 
     private MetaStore.Builder member(String name) {
-        return MetaStore.inMemory(directory.resolve(name)).cluster(name, peers);
+        return MetaStore.inMemory(directory.resolve(name)).peerSecret(SECRET).cluster(name, peers);
     }
 
     private MetaStoreClient ready(String name) throws Exception {
@@ -84,6 +87,7 @@ class EmbeddedClusterTest {
         running.put(
                 "a",
                 MetaStore.inMemory(directory.resolve("a"))
+                        .peerSecret(SECRET)
                         .cluster("a", Map.of("a", peers.get("a")))
                         .start());
         ready("a").put("k", "v");
@@ -106,6 +110,7 @@ class EmbeddedClusterTest {
         running.put(
                 "b",
                 MetaStore.onDisk(directory.resolve("b"))
+                        .peerSecret(SECRET)
                         .cluster("b", peers)
                         .restoreFrom(backup)
                         .startAsync());
@@ -159,6 +164,7 @@ class EmbeddedClusterTest {
     void restoredMemberWaitsForASecondVoterOnlyUntilItHasServed() throws Exception {
         Path backup = backupOf("old");
         MetaStore.inMemory(directory.resolve("a"))
+                .peerSecret(SECRET)
                 .cluster("a", Map.of("a", peers.get("a")))
                 .restoreFrom(backup)
                 .start()
@@ -228,12 +234,15 @@ class EmbeddedClusterTest {
     void failedStartHasAReason() throws Exception {
         URI port = Ports.freeUrl();
         Map<String, URI> two = Map.of("a", peers.get("a"), "b", peers.get("b"));
-        MetaStore.Builder b =
-                MetaStore.inMemory(directory.resolve("b")).cluster("b", two).flags("--initial-cluster-state=new");
+        MetaStore.Builder b = MetaStore.inMemory(directory.resolve("b"))
+                .peerSecret(SECRET)
+                .cluster("b", two)
+                .flags("--initial-cluster-state=new");
         running.put(
                 "a",
                 MetaStore.inMemory(directory.resolve("a"))
                         .listen(port)
+                        .peerSecret(SECRET)
                         .cluster("a", two)
                         .startAsync());
         running.put("b", b.startAsync());
@@ -242,11 +251,14 @@ class EmbeddedClusterTest {
 
         assertFails(MetaStore.inMemory(directory.resolve("a")), StartupException.Reason.DIRECTORY_IN_USE);
         assertFails(MetaStore.inMemory().listen(port), StartupException.Reason.ADDRESS_UNAVAILABLE);
-        assertFails(MetaStore.inMemory().cluster("x", Map.of("x", port)), StartupException.Reason.ADDRESS_UNAVAILABLE);
+        assertFails(
+                MetaStore.inMemory().peerSecret(SECRET).cluster("x", Map.of("x", port)),
+                StartupException.Reason.ADDRESS_UNAVAILABLE);
         running.get("b").leave();
         assertFails(b, StartupException.Reason.REMOVED);
 
         MetaStore waiting = MetaStore.inMemory()
+                .peerSecret(SECRET)
                 .cluster("x", Map.of("x", Ports.freeUrl(), "y", Ports.freeUrl()))
                 .startAsync();
         assertThat(waiting.client().connectionState()).isEqualTo(ConnectionState.CONNECTING);
@@ -260,25 +272,58 @@ class EmbeddedClusterTest {
 
     @Test
     @Timeout(value = 4, unit = TimeUnit.MINUTES)
-    void peerSecretIsTurnedOnAndOffByOneRollingRestart() throws Exception {
-        String secret = "s".repeat(32);
-        peers.keySet().forEach(name -> running.put(name, member(name).startAsync()));
+    void peerSecretIsTurnedOnByARollingRestartAndOffByAFullStop() throws Exception {
+        startWithoutSecret();
         ready("a").put("k", "v");
         for (String name : peers.keySet()) {
             assertThat(refusingPlaintext()).isZero();
-            restart(name, member(name).peerSecret(secret));
+            restart(name, member(name));
         }
         await(() -> refusingPlaintext() == 3);
 
         loseDisk("c");
-        running.put("c", member("c").peerSecret(secret).startAsync());
+        running.put("c", member("c").startAsync());
         assertThat(valueOn("c")).isEqualTo("v");
         assertThat(refusingPlaintext()).isEqualTo(3);
 
-        ready("a").admin().holdFeatureLevel(5);
-        await(() -> refusingPlaintext() == 0);
+        stopAll();
+        startWithoutSecret();
         for (String name : peers.keySet()) {
-            restart(name, member(name));
+            assertThat(valueOn(name)).isEqualTo("v");
+        }
+        assertThat(refusingPlaintext()).isZero();
+    }
+
+    private void startWithoutSecret() {
+        for (String name : peers.keySet()) {
+            MetaStore.Builder plaintext = MetaStore.inMemory(directory.resolve(name))
+                    .cluster(name, peers)
+                    .flags("--initial-cluster-state=new");
+            running.put(name, plaintext.startAsync());
+        }
+    }
+
+    @Test
+    void clusterAndJoinNeedASecretOnLoopbackToo() {
+        try (MetaStore other = MetaStore.inMemory().start()) {
+            for (MetaStore.Builder builder : List.of(
+                    MetaStore.inMemory().cluster("a", peers),
+                    MetaStore.inMemory().join("a", peers.get("a"), other.client()))) {
+                assertThatThrownBy(builder::startAsync)
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining("Add .peerSecret(secret)");
+            }
+            assertThat(other.client().admin().members()).hasSize(1);
+        }
+    }
+
+    @Test
+    void clusterOfTheTestKitMakesItsOwnSecret() {
+        try (TestCluster cluster = TestCluster.builder()
+                .members(2)
+                .flags("--initial-cluster-state=auto")
+                .start()) {
+            assertThat(cluster.client().admin().members()).hasSize(2);
         }
     }
 

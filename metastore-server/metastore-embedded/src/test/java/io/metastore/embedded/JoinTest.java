@@ -25,6 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("long")
 class JoinTest {
+    private static final String SECRET = "s".repeat(32);
+
     /** Without it, these members would join or wait instead of refusing to start. */
     private static final String NEW = "--initial-cluster-state=new";
 
@@ -35,11 +37,11 @@ class JoinTest {
     Path directory;
 
     private MetaStore.Builder first() {
-        return MetaStore.inMemory(directory.resolve("a")).cluster("a", Map.of("a", urlA));
+        return MetaStore.inMemory(directory.resolve("a")).peerSecret(SECRET).cluster("a", Map.of("a", urlA));
     }
 
     private MetaStore.Builder second(MetaStoreClient cluster) {
-        return MetaStore.onDisk(directory.resolve("b")).join("b", urlB, cluster);
+        return MetaStore.onDisk(directory.resolve("b")).peerSecret(SECRET).join("b", urlB, cluster);
     }
 
     @Test
@@ -75,6 +77,7 @@ class JoinTest {
             long id = a.client().admin().addLearner(urlB).id();
             if (startedAsLearner) {
                 MetaStore.onDisk(directory.resolve("b"))
+                        .peerSecret(SECRET)
                         .cluster("b", Map.of("a", urlA, "b", urlB))
                         .flags("--initial-cluster-state=existing")
                         .start()
@@ -94,12 +97,20 @@ class JoinTest {
         try (MetaStore a = first().start()) {
             MetaStoreClient client = a.client();
             assertFails(second(client), "belongs to another cluster");
-            assertFails(MetaStore.inMemory().join("a", urlB, client), "already has the name a");
-            assertFails(MetaStore.inMemory().join("b", urlA, client), "already has the peer URL");
-            assertFails(MetaStore.inMemory().join("b", urlB, client).listen(urlA), String.valueOf(urlA.getPort()));
+            assertFails(MetaStore.inMemory().peerSecret(SECRET).join("a", urlB, client), "already has the name a");
+            assertFails(MetaStore.inMemory().peerSecret(SECRET).join("b", urlA, client), "already has the peer URL");
+            assertFails(
+                    MetaStore.inMemory()
+                            .peerSecret(SECRET)
+                            .join("b", urlB, client)
+                            .listen(urlA),
+                    String.valueOf(urlA.getPort()));
             assertThat(client.admin().members()).hasSize(1);
 
-            try (MetaStore b = MetaStore.inMemory().join("b", urlB, client).start()) {
+            try (MetaStore b = MetaStore.inMemory()
+                    .peerSecret(SECRET)
+                    .join("b", urlB, client)
+                    .start()) {
                 assertThat(b.client().admin().members()).hasSize(2);
             }
         }
@@ -109,7 +120,9 @@ class JoinTest {
     void newMembersDoNotFormASecondCluster() {
         try (MetaStore a = first().start()) {
             Map<String, URI> longer = Map.of("a", a.peerEndpoints().get(0), "b", urlB, "c", Ports.freeUrl());
-            assertFails(MetaStore.inMemory().cluster("b", longer).flags(NEW), urlA + "] belong to another cluster");
+            assertFails(
+                    MetaStore.inMemory().peerSecret(SECRET).cluster("b", longer).flags(NEW),
+                    urlA + "] belong to another cluster");
         }
     }
 
@@ -126,11 +139,13 @@ class JoinTest {
 
             assertFails(
                     MetaStore.inMemory(directory.resolve("empty"))
+                            .peerSecret(SECRET)
                             .cluster("a", Map.of("a", urlA))
                             .flags(NEW),
                     "has belonged to the cluster");
 
             try (MetaStore again = MetaStore.inMemory(directory.resolve("empty"))
+                    .peerSecret(SECRET)
                     .join("a", urlA, b.client())
                     .start()) {
                 assertThat(again.client().get("k")).isPresent();
@@ -145,8 +160,10 @@ class JoinTest {
             b.client().put("k", "v");
             a.leave();
 
-            try (MetaStore again =
-                    MetaStore.inMemory().cluster("a", Map.of("a", urlA)).start()) {
+            try (MetaStore again = MetaStore.inMemory()
+                    .peerSecret(SECRET)
+                    .cluster("a", Map.of("a", urlA))
+                    .start()) {
                 assertThat(again.client().get("k")).isPresent();
             }
         }
@@ -158,9 +175,16 @@ class JoinTest {
         try (MetaStore a = first().start();
                 MetaStore b = second(a.client()).start()) {
             b.client().put("k", "v");
-            MetaStore.inMemory().join("c", urlC, a.client()).start().close();
+            MetaStore.inMemory()
+                    .peerSecret(SECRET)
+                    .join("c", urlC, a.client())
+                    .start()
+                    .close();
 
-            try (MetaStore c = MetaStore.inMemory().join("c", urlC, a.client()).start()) {
+            try (MetaStore c = MetaStore.inMemory()
+                    .peerSecret(SECRET)
+                    .join("c", urlC, a.client())
+                    .start()) {
                 assertThat(c.client().get("k")).isPresent();
                 assertThat(c.client().admin().members()).hasSize(3);
             }
@@ -173,7 +197,9 @@ class JoinTest {
                 Relay slow = new Relay(a.peerEndpoints().get(0))) {
             slow.muteNext();
             Map<String, URI> longer = Map.of("a", URI.create("http://" + slow.endpoint()), "b", urlB);
-            assertFails(MetaStore.inMemory().cluster("b", longer).flags(NEW), "belong to another cluster");
+            assertFails(
+                    MetaStore.inMemory().peerSecret(SECRET).cluster("b", longer).flags(NEW),
+                    "belong to another cluster");
         }
     }
 
@@ -185,6 +211,7 @@ class JoinTest {
     void closingAnUnreachableMemberUndoesItsJoin() {
         try (MetaStore a = first().start()) {
             MetaStore.inMemory()
+                    .peerSecret(SECRET)
                     .join("b", urlB, a.client())
                     .flags("--listen-peer-urls=" + Ports.freeUrl())
                     .startAsync()
@@ -197,6 +224,7 @@ class JoinTest {
     void memberWithALostDirectoryStartsAsAVoterAndReportsItsRemoval() throws Exception {
         Map<String, URI> peers = Map.of("a", urlA, "b", urlB, "c", Ports.freeUrl());
         Function<String, MetaStore.Builder> member = name -> MetaStore.inMemory()
+                .peerSecret(SECRET)
                 .cluster(name, peers)
                 .flags("--initial-cluster-state=auto", "--strict-reconfig-check=false");
         try (MetaStore a = member.apply("a").startAsync();

@@ -142,9 +142,9 @@ class MetaStoreLifecycleTest {
     void holdsTheFeatureLevelWithoutAPort() throws Exception {
         try (MetaStore store = MetaStore.inMemory(directory).start()) {
             assertRejected(Reason.INVALID_REQUEST, () -> store.client().admin().holdFeatureLevel(99));
-            assertRejected(Reason.INVALID_REQUEST, () -> store.client().admin().holdFeatureLevel(4));
-            store.client().admin().holdFeatureLevel(5);
-            assertThat(directoryLevel()).isEqualTo(5);
+            assertRejected(Reason.INVALID_REQUEST, () -> store.client().admin().holdFeatureLevel(5));
+            store.client().admin().holdFeatureLevel(6);
+            assertThat(directoryLevel()).isEqualTo(6);
             store.client().admin().releaseFeatureLevel();
             store.client().admin().releaseFeatureLevel();
         }

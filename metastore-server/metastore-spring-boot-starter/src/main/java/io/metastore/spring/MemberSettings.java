@@ -56,9 +56,6 @@ final class MemberSettings {
             check(!Settings.isSet(properties.peerTls()), "set either metastore.peer-secret or metastore.peer-tls");
             builder.peerSecret(properties.peerSecret());
         }
-        if (properties.allowPlaintextPeers()) {
-            builder.allowPlaintextPeers();
-        }
         if (Settings.isSet(properties.peerTls())) {
             check(
                     properties.peerTls().trustedCa() != null,

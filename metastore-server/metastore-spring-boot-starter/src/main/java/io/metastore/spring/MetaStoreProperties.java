@@ -23,7 +23,6 @@ import org.springframework.util.unit.DataSize;
  * @param flags Further server flags of the member, by their names without the leading hyphens.
  * @param peerSecret Secret that all members share, of at least 32 random characters. It gives mutual TLS on http peer URLs.
  * @param peerTls Mutual TLS between the members, with certificates instead of a secret.
- * @param allowPlaintextPeers Whether a peer URL outside loopback may have neither. Any host that reaches it may then join.
  * @param tls TLS to the remote cluster, or on the member's client URL.
  * @param sslBundle Name of an SSL bundle with the keys and trust for the remote cluster, in place of metastore.tls.
  * @param tlsServerName Name to verify in the remote members' certificates, instead of each endpoint's host.
@@ -49,7 +48,6 @@ public record MetaStoreProperties(
         @DefaultValue Map<String, String> flags,
         @Nullable String peerSecret,
         @DefaultValue Tls peerTls,
-        boolean allowPlaintextPeers,
         @DefaultValue Tls tls,
         @Nullable String sslBundle,
         @Nullable String tlsServerName,

@@ -143,8 +143,6 @@ final class Settings {
                         !properties.flags().isEmpty(),
                         "peer-secret",
                         properties.peerSecret() != null,
-                        "allow-plaintext-peers",
-                        properties.allowPlaintextPeers(),
                         "peer-tls",
                         isSet(properties.peerTls()))
                 .forEach((name, isSet) -> {

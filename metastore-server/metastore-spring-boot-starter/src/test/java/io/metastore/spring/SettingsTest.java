@@ -63,7 +63,8 @@ class SettingsTest {
             data-dir=DIR name=a members=a=http://127.0.0.1:1,a=http://127.0.0.1:2 | has a twice
             data-dir=DIR peer-secret=short | is too short
             data-dir=DIR peer-secret=a peer-tls.key=b | either metastore.peer-secret or
-            endpoints=localhost:1 peer-secret=a allow-plaintext-peers=true | [metastore.allow-plaintext-peers, metastore.peer-secret]
+            endpoints=localhost:1 peer-secret=a | [metastore.peer-secret]
+            data-dir=DIR name=a members=a=http://127.0.0.1:1 | metastore.peer-secret, with the same
             data-dir=DIR name=a members=a=https://127.0.0.1:1 peer-tls.certificate=a peer-tls.key=b | needs a trusted-ca
             data-dir=DIR name=a members=a=http://127.0.0.1:1 peer-tls.certificate=a peer-tls.key=b peer-tls.trusted-ca=c | needs https
             """)
@@ -94,6 +95,7 @@ class SettingsTest {
                 "metastore.temporary=true metastore.client-url=http://a:s3cret@127.0.0.1:1",
                 "metastore.endpoints=http://a:s3cret@127.0.0.1:1",
                 "metastore.data-dir=target/unused metastore.name=a metastore.members=a=http://a:s3cret@127.0.0.1:1"
+                        + " metastore.peer-secret=0123456789abcdef0123456789abcdef"
             })
     void failedStartIsReportedWithoutTheSecret(String properties) {
         PrintStream console = System.out;

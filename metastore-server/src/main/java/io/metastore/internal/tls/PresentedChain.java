@@ -23,14 +23,20 @@ public final class PresentedChain extends X509ExtendedKeyManager {
     private final X509Certificate[] chain;
     private final PrivateKey key;
 
-    private PresentedChain(TlsFiles files) throws GeneralSecurityException {
-        chain = Pem.certificates(files.certificate());
-        key = Pem.privateKeyOf(files.key(), chain[0].getPublicKey());
+    private PresentedChain(PrivateKey key, X509Certificate[] chain) {
+        this.key = key;
+        this.chain = chain;
     }
 
-    /** Reads the certificate and its key for either provider. The cache saves BoringSSL from parsing them in each handshake. */
+    /** Reads the certificate and its key. */
     public static KeyManagerFactory of(TlsFiles files) throws GeneralSecurityException {
-        return new OpenSslCachingX509KeyManagerFactory(new KeyManagerFactoryWrapper(new PresentedChain(files)));
+        X509Certificate[] chain = Pem.certificates(files.certificate());
+        return of(Pem.privateKeyOf(files.key(), chain[0].getPublicKey()), chain);
+    }
+
+    /** Works with either provider, whichever key manager the JVM has. The cache saves BoringSSL from parsing the chain in each handshake. */
+    public static KeyManagerFactory of(PrivateKey key, X509Certificate... chain) {
+        return new OpenSslCachingX509KeyManagerFactory(new KeyManagerFactoryWrapper(new PresentedChain(key, chain)));
     }
 
     private @Nullable String aliasFor(String... keyTypes) {

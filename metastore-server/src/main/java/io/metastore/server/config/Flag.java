@@ -160,7 +160,7 @@ public enum Flag {
             CLUSTER_STATE,
             "initial-cluster-state",
             "new",
-            "How a member without data starts: 'new', 'existing' or 'auto'. With 'auto', it joins a running cluster, or founds one if no initial member has data."),
+            "How a member without data starts: 'new', 'existing' or 'auto'. With 'auto', it joins a running cluster, or founds one if no initial member has data. 'auto' needs a peer secret or peer certificates."),
     INITIAL_CLUSTER_TOKEN(
             CLUSTERING,
             TEXT,
@@ -662,7 +662,7 @@ public enum Flag {
             TEXT,
             "peer-secret-file",
             "",
-            "Path to a secret that all members share. It gives mutual TLS on http peer URLs, without certificates."),
+            "Path to a secret that all members share. It gives mutual TLS between them, without certificates."),
     CLIENT_CERT_URI_AS_USER(
             METASTORE,
             BOOL,

@@ -2,7 +2,6 @@ package io.metastore.server.config;
 
 import io.metastore.server.config.Listener.Traffic;
 import io.metastore.server.config.value.CipherSuites;
-import io.metastore.server.config.value.HostPort;
 import io.metastore.server.config.value.SelfSigned;
 import io.metastore.server.config.value.TlsConfig;
 import java.net.URI;
@@ -21,7 +20,7 @@ public record PeerDoor(
         List<URI> urls, TlsConfig tls, @Nullable Path secretFile, int leaderPriority) {
 
     public static final String SECRET_CONFLICT =
-            "a peer secret brings its own TLS: use http in the peer URLs, and neither --peer-cert-file nor --peer-auto-tls";
+            "a peer secret brings its own TLS: use neither --peer-cert-file nor --peer-auto-tls";
 
     public PeerDoor {
         urls = List.copyOf(urls);
@@ -31,44 +30,31 @@ public record PeerDoor(
         Options options = typed.options();
         TlsConfig tls = isSelfSigned(options) ? selfSigned(options, urls, dataDir, certYears) : withFiles(typed);
         SecurityFlags.checkPeers(typed, isSelfSigned(options), hasCertificate(options));
+        Path secretFile = TlsOptions.path(options, Flag.PEER_SECRET_FILE);
         for (URI url : urls) {
-            if (TlsOptions.isTls(url) && !tls.hasServerCertificate()) {
+            if (TlsOptions.isTls(url) && !tls.hasServerCertificate() && secretFile == null) {
                 typed.problems()
                         .add(
                                 "cannot listen on TLS for %s: KeyFile and CertFile are not presented (--peer-cert-file, --peer-key-file)"
                                         .formatted(url));
             }
         }
-        PeerDoor door = new PeerDoor(urls, tls, TlsOptions.path(options, Flag.PEER_SECRET_FILE), (int)
-                typed.between(Flag.LEADER_PRIORITY, Integer.MIN_VALUE, Integer.MAX_VALUE));
-        if (door.secretFile != null && !door.fitsSecret()) {
+        PeerDoor door = new PeerDoor(
+                urls, tls, secretFile, (int) typed.between(Flag.LEADER_PRIORITY, Integer.MIN_VALUE, Integer.MAX_VALUE));
+        if (secretFile != null && !door.fitsSecret()) {
             typed.problems().add(SECRET_CONFLICT);
         }
         return door;
     }
 
-    /** The servers that can call the peer port, and name any URL as their own. */
-    public enum Access {
-        /** Those with the peer secret or a trusted certificate. */
-        VERIFIED,
-        /** Processes of this machine, which could as well take a stopped member's port. */
-        LOCAL,
-        ANY
-    }
-
-    /** Returns who can call, given whether the member refuses callers without the peer secret now. */
-    public Access access(boolean requiresSecret) {
-        if (requiresSecret || (tls.requiresClientCertificate() && urls.stream().allMatch(TlsOptions::isTls))) {
-            return Access.VERIFIED;
-        }
-        return urls.stream().flatMap(url -> HostPort.of(url).stream()).allMatch(HostPort::isLoopback)
-                ? Access.LOCAL
-                : Access.ANY;
+    /** Whether every caller must present a trusted certificate. */
+    public boolean verifiesCertificates() {
+        return tls.requiresClientCertificate() && urls.stream().allMatch(TlsOptions::isTls);
     }
 
     /** Whether the settings leave TLS to a peer secret. */
     public boolean fitsSecret() {
-        return !tls.hasServerCertificate() && urls.stream().noneMatch(TlsOptions::isTls);
+        return !tls.hasServerCertificate();
     }
 
     /** As in etcd, an explicit certificate overrides --peer-auto-tls. */

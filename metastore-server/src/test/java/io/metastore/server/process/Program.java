@@ -1,10 +1,13 @@
 package io.metastore.server.process;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
 /** A member's command, which accepts etcd's flags, and its environment in addition to PATH. */
 public record Program(String name, List<String> command, Map<String, String> environment) {
@@ -28,6 +31,13 @@ public record Program(String name, List<String> command, Map<String, String> env
         List<String> longer = new ArrayList<>(command);
         longer.addAll(List.of(flags));
         return new Program(name, longer, environment);
+    }
+
+    /** Returns this program with a new peer secret, whose file it creates in the directory. */
+    public Program withPeerSecret(Path directory) throws IOException {
+        Path file = Files.createTempFile(directory, "peer", ".secret");
+        return withFlags("--peer-secret-file="
+                + Files.writeString(file, UUID.randomUUID().toString()));
     }
 
     /** Returns this program with a file descriptor limit. */

@@ -17,14 +17,11 @@ public final class FeatureLevel {
     /** The client's reserved keys. */
     public static final int RESERVED_KEYS = 6;
 
-    /** Members with a peer secret refuse plaintext. A hold below this level allows it again. */
-    public static final int PEER_SECRET = 6;
-
     /**
      * The lowest level that a member accepts, and that all of its peers support. Stored data can name lower ones. The apply
      * thread must not use this bound, because a stored log must apply as it did when it was written.
      */
-    public static final int MINIMUM = 5;
+    public static final int MINIMUM = 6;
 
     private FeatureLevel() {}
 

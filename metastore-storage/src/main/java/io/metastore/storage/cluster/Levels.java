@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The members' profiles, and the {@link FeatureLevel} and capacity that follow from them. Immutable.
  *
- * <p>A member accepts no level below 5, but that minimum bounds only what it proposes and marks. Stored data can still
- * name levels 1 to 3, an import begins at level 2, and all releases must apply a log alike. The level that the stored
+ * <p>A member accepts no level below 6, but that minimum bounds only what it proposes and marks. Stored data can still
+ * name lower levels, an import begins at level 2, and all releases must apply a log alike. The level that the stored
  * profiles give is therefore low until every member has published its profile. Commands of level 5 do not wait for
  * that, but the history ID does.
  *
@@ -141,21 +141,15 @@ public final class Levels {
                 && (history == null || other.getHistory().getGeneration() > history.getGeneration());
     }
 
-    /**
-     * Replaces a member's profile, unless only the version would change. A member that has been rolled back ends the
-     * hold, because its binary keeps the level down from then on.
-     */
+    /** Replaces a member's profile, unless only the version would change. */
     public Levels with(MemberProfile profile, long minVersion) {
         MemberProfile known = profiles.getOrDefault(profile.getMemberId(), MemberProfile.getDefaultInstance());
         if (profile.toBuilder().setVersion(known.getVersion()).build().equals(known)) {
             return this;
         }
-        LevelRecord.Builder change = LevelRecord.newBuilder()
-                .addProfiles(profile.toBuilder().setVersion(Math.max(minVersion, known.getVersion() + 1)));
-        if (known.getSupportedLevel() > hold.getLevel() && profile.getSupportedLevel() <= hold.getLevel()) {
-            change.setHold(LevelHold.newBuilder().setVersion(hold.getVersion() + 1));
-        }
-        return merge(change.build());
+        return merge(LevelRecord.newBuilder()
+                .addProfiles(profile.toBuilder().setVersion(Math.max(minVersion, known.getVersion() + 1)))
+                .build());
     }
 
     /** Replaces the hold; level 0 ends it. */

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -41,8 +40,6 @@ public final class Lessor {
     private final List<Consumer<LeaseListener>> notifications = new ArrayList<>();
     private final LeaseKeys keys;
 
-    private volatile StaleCheckpoints staleCheckpoints;
-
     public Lessor(KvEngine engine) {
         this(engine, null);
     }
@@ -59,7 +56,6 @@ public final class Lessor {
         this.engine = engine;
         this.keys = new LeaseKeys(engine);
         load();
-        this.staleCheckpoints = StaleCheckpoints.read(engine, leases);
     }
 
     // Any thread
@@ -73,11 +69,6 @@ public final class Lessor {
      */
     public Collection<Lease> all() {
         return List.copyOf(leases.values());
-    }
-
-    /** The leases that still have a checkpoint from before a recovery. The leader must renew them. */
-    public Set<Long> withStaleCheckpoints() {
-        return staleCheckpoints.ids();
     }
 
     public int size() {
@@ -162,28 +153,18 @@ public final class Lessor {
         findNow(id).ifPresent(lease -> {
             Lease checkpointed = lease.withRemaining(remainingSeconds);
             put(batch, checkpointed);
-            staleCheckpoints.remove(batch, id);
             notifications.add(listener -> listener.checkpointed(checkpointed));
         });
     }
 
     /** Gives every lease its full TTL again. */
     public void clearCheckpoints(EngineBatch batch) {
-        checkpointedNow().forEach(id -> checkpoint(batch, id, 0));
-    }
-
-    /** Like {@link #clearCheckpoints}, but leaves the work to the leader: see {@link #withStaleCheckpoints}. */
-    public void markCheckpointsStale(EngineBatch batch) {
-        // The leader renews the marked leases once per term, so it must see all of the marks or none.
-        staleCheckpoints = staleCheckpoints.with(batch, checkpointedNow());
-    }
-
-    private List<Long> checkpointedNow() {
-        return Sets.union(leases.keySet(), changes.keySet()).stream()
+        List<Long> checkpointed = Sets.union(leases.keySet(), changes.keySet()).stream()
                 .filter(id -> findNow(id)
                         .filter(lease -> lease.remainingSeconds() > 0)
                         .isPresent())
                 .toList();
+        checkpointed.forEach(id -> checkpoint(batch, id, 0));
     }
 
     /**
@@ -194,7 +175,6 @@ public final class Lessor {
         batch.delete(Bucket.LEASE, LeaseKeys.idBytes(id));
         changes.put(id, Optional.empty());
         keys.revoked(id);
-        staleCheckpoints.remove(batch, id);
         notifications.add(listener -> listener.revoked(id));
     }
 
@@ -244,7 +224,6 @@ public final class Lessor {
         notifications.clear();
         leases.clear();
         load();
-        staleCheckpoints = StaleCheckpoints.read(engine, leases);
         Collection<Lease> now = all();
         listeners.forEach(listener -> listener.reset(now));
     }

@@ -354,13 +354,7 @@ public final class StateTxn {
             // Leases can expire before the first member of a restored cluster gets here.
             keys.skip(new RevisionGaps.Gap(
                     after == 0 ? revision : Math.min(after, revision), next.applyAsLong(revision)));
-            // The lost entries may have renewed the leases. Members of level 5 keep the checkpoints, so the leader
-            // clears them.
-            if (members.levelNow() >= FeatureLevel.RESERVED_KEYS) {
-                leases.clearCheckpoints(keys.batch());
-            } else {
-                leases.markCheckpointsStale(keys.batch());
-            }
+            leases.clearCheckpoints(keys.batch()); // the lost entries may have renewed the leases
             compactGapsIfHeld();
         }
     }

@@ -7,28 +7,20 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.Reserved;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
-import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
-import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.MemoryEngine;
-import io.metastore.storage.lease.Lease;
-import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.MvccConfig;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** The rules that level 6 adds to applying a command. At level 5, a member must apply it as the previous release does. */
+/** The rules that level 6 adds to applying a command. A stored log of level 5 must apply as it did when it was written. */
 class ReservedKeysLevelTest {
     private static final long LEASE = Reserved.newLeaseId(new Random());
     private static final Command GRANT = new Command.LeaseGrant(
@@ -77,82 +69,6 @@ class ReservedKeysLevelTest {
         holdAtLevel5();
         assertThat(apply(txn)).isInstanceOf(Outcome.Unanswered.class);
         assertThat(state.store().currentRevision()).isEqualTo(901);
-    }
-
-    @Test
-    void checkpointFromBeforeARecoveryStaysStaleAcrossARestartAndARaftSnapshot(@TempDir Path directory) {
-        checkpointAtLevel5();
-        apply(new Command.SkipRevisions(0, 900));
-
-        assertThat(staleAfterRestart()).containsExactly(LEASE);
-        state.saveTo(directory.resolve("snapshot"));
-        checkpoint(0);
-        state.loadFrom(directory.resolve("snapshot"));
-        assertThat(state.leases().withStaleCheckpoints()).containsExactly(LEASE);
-    }
-
-    @Test
-    void staleCheckpointStaysMarkedAfterTheRiseToLevel6() {
-        checkpointAtLevel5();
-        apply(new Command.SkipRevisions(0, 900));
-
-        holdAt(0);
-
-        assertThat(state.members().levels().level()).isEqualTo(FeatureLevel.RESERVED_KEYS);
-        assertThat(staleAfterRestart()).containsExactly(LEASE);
-    }
-
-    /** Otherwise every restart would renew the lease of a dead owner. */
-    @Test
-    void checkpointFromAfterARecoveryIsNotStale() {
-        checkpointAtLevel5();
-        apply(new Command.SkipRevisions(0, 900));
-
-        checkpoint(0);
-        checkpoint(30);
-
-        assertThat(staleAfterRestart()).isEmpty();
-    }
-
-    @Test
-    void revokedLeaseLeavesNoMark() {
-        checkpointAtLevel5();
-        apply(new Command.SkipRevisions(0, 900));
-
-        apply(new Command.LeaseRevoke(
-                LeaseRevokeRequest.newBuilder().setID(LEASE).build()));
-
-        assertThat(staleAfterRestart()).isEmpty();
-    }
-
-    @Test
-    void markIsIgnoredIfThePreviousReleaseHasClearedTheCheckpoint() {
-        checkpointAtLevel5();
-        apply(new Command.SkipRevisions(0, 900));
-
-        EngineBatch previousRelease = engine.newBatch();
-        new Lessor(engine).grant(previousRelease, new Lease(LEASE, 60, 0));
-        engine.write(previousRelease);
-
-        assertThat(staleAfterRestart()).isEmpty();
-    }
-
-    private Set<Long> staleAfterRestart() {
-        try (StateMachine restarted = StateMachine.open(engine, MvccConfig.DEFAULT)) {
-            return restarted.leases().withStaleCheckpoints();
-        }
-    }
-
-    private void checkpointAtLevel5() {
-        apply(GRANT);
-        holdAtLevel5();
-        checkpoint(20);
-    }
-
-    private void checkpoint(long remainingSeconds) {
-        LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
-        request.addCheckpointsBuilder().setID(LEASE).setRemainingTTL(remainingSeconds);
-        apply(new Command.LeaseCheckpoint(request.build()));
     }
 
     private void holdAtLevel5() {

@@ -54,8 +54,8 @@ class SkipRevisionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"6, false, 0", "6, true, 0", "5, false, 9", "5, true, 9"})
-    void skipGivesLeasesTheirFullTtlFromLevel6(int level, boolean forced, long remaining) {
+    @CsvSource({"6, false", "6, true", "5, false", "5, true"})
+    void skipGivesLeasesTheirFullTtlAtEveryLevel(int level, boolean forced) {
         LevelRecord.Builder profiles = LevelRecord.newBuilder();
         List<Member> members = new ArrayList<>();
         for (long id = 1; id <= 3; id++) {
@@ -75,7 +75,7 @@ class SkipRevisionsTest {
 
         apply(new Command.SkipRevisions(0, 900));
 
-        assertThat(state.leases().all()).containsExactly(new Lease(5, 60, remaining));
+        assertThat(state.leases().all()).containsExactly(new Lease(5, 60, 0));
     }
 
     @Test

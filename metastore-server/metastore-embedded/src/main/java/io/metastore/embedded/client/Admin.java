@@ -42,9 +42,9 @@ public interface Admin {
      * Lowers the cluster's feature level, or keeps it from rising. Returns when a release of this level can start on every
      * member's directory, so all members must run. It can be repeated.
      *
-     * <p>The hold lasts across restarts, until {@link #releaseFeatureLevel} or until a member starts with the older release.
+     * <p>The hold lasts across restarts, until {@link #releaseFeatureLevel}.
      *
-     * @param level the level of the release to roll back to; at least 4
+     * @param level the level of the release to roll back to; at least 6
      */
     void holdFeatureLevel(int level);
 

@@ -22,6 +22,7 @@ import io.metastore.server.config.value.SelfSigned;
 import io.metastore.server.internal.member.startup.StoreAdmin;
 import io.metastore.server.internal.net.transport.ReservedPort;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -93,8 +95,20 @@ public final class TestCluster implements AutoCloseable {
             flags.put(Flag.CLIENT_CERT_AUTH, "true");
             flags.put(Flag.TRUSTED_CA_FILE, clientCa.certificate().toString());
         }
+        if ("auto".equals(flags.get(Flag.INITIAL_CLUSTER_STATE))) {
+            flags.computeIfAbsent(Flag.PEER_SECRET_FILE, _ -> newPeerSecret().toString());
+        }
         auth = builder.auth;
         client = newClient(new LocalRouter(this::runningMajority, null));
+    }
+
+    private Path newPeerSecret() {
+        try {
+            Path file = Files.createTempFile(directory.path(), "peer", ".secret"); // only its owner can read it
+            return Files.writeString(file, UUID.randomUUID().toString());
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     /** Starts a cluster of in-memory members and waits until all are ready. */

@@ -51,6 +51,7 @@ class PeerIdentityTest {
     private static MetaStore start(String... flags) {
         return MetaStore.inMemory()
                 .listen(Ports.freeUrl())
+                .peerSecret("s".repeat(32))
                 .cluster("a", Map.of("a", Ports.freeUrl()))
                 .flags(flags)
                 .start();
@@ -89,6 +90,7 @@ class PeerIdentityTest {
         Map<String, URI> peers = Map.of("a", Ports.freeUrl());
         try (MetaStore old = MetaStore.inMemory()
                         .listen(Ports.freeUrl())
+                        .peerSecret("s".repeat(32))
                         .cluster("a", peers)
                         .start();
                 Relay relay = new Relay(urlOf(old));
@@ -101,6 +103,7 @@ class PeerIdentityTest {
 
             try (MetaStore emptied = MetaStore.inMemory()
                     .listen(Ports.freeUrl())
+                    .peerSecret("s".repeat(32))
                     .cluster("a", peers)
                     .start()) {
                 IntStream.range(0, 3).forEach(i -> emptied.client().put("new" + i, ""));

@@ -210,7 +210,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                                         .filter(known -> !hasRun(known))
                                         .isPresent(),
                         JOIN_TIMEOUT,
-                        failures::add)
+                        failure -> failures.add(failure.message()))
                 .orElseThrow(() -> new StartException(
                         "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
                                 + " the given URLs"

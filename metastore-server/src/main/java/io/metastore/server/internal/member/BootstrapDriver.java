@@ -72,7 +72,7 @@ public final class BootstrapDriver implements AutoCloseable {
                         && !config.peers().listeners().isEmpty(),
                 config.forceNewCluster(),
                 config.initialCluster().membershipChecks(),
-                () -> config.peers().access(requiresSecret.getAsBoolean()));
+                () -> requiresSecret.getAsBoolean() || config.peers().verifiesCertificates());
         this.knowsPeers = !disk.peers().isEmpty();
         this.machine = new BootstrapMachine(flags, disk);
         this.emptyInitialMember = flags.isInitialMember() && disk.identity() == null && !disk.used();
@@ -187,6 +187,7 @@ public final class BootstrapDriver implements AutoCloseable {
         requiresSecret = loop.dialer()::requiresSecret;
         if (from instanceof Poll) {
             requireUsableFlags();
+            loop.dialer().requireSecret(); // it may join any caller's cluster
         }
         BootstrapStep step = loop.run(from, machine, "waiting to found or join a cluster");
         if (step instanceof Exit exit) {
@@ -312,7 +313,7 @@ public final class BootstrapDriver implements AutoCloseable {
         boolean empty = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
         // If the restore of m1, m2 and m3 is later repeated for m2 alone, m2 has a voter's ID without that voter's log.
         // The mark makes it stop when m1 reports that it has served.
-        if ((empty && !alone) || (restored && state.members().members().size() > 1 && isUnusedRestore())) {
+        if ((empty && !alone) || (restored && state.members().members().size() > 1 && isUnusedRestore(data))) {
             data.marks().noteNew();
         }
         boolean joining = data.marks().isNew()
@@ -328,8 +329,11 @@ public final class BootstrapDriver implements AutoCloseable {
         return new RunningDriver(flags, data, state, seat, related, start, history, PollLoop.timeout(config));
     }
 
-    /** Most releases raise a restored directory's level at its first start, but level 3's restore raises it at once. */
-    private boolean isUnusedRestore() throws IOException, StartException {
+    /**
+     * Whether no member has run on the directory since a restore or an import. Most releases raise its level at its first start, but
+     * level 3's restore raises it at once.
+     */
+    static boolean isUnusedRestore(DataDirectory data) throws IOException, StartException {
         return Identity.levelOf(data) < FeatureLevel.PROFILES
                 || (Files.exists(data.raft().resolveSibling("restored-from")) && RaftSeed.isInFirstTerm(data.raft()));
     }

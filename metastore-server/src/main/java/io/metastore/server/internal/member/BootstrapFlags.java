@@ -3,7 +3,6 @@ package io.metastore.server.internal.member;
 import com.google.common.net.InetAddresses;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.InitialCluster;
-import io.metastore.server.config.PeerDoor;
 import io.metastore.server.config.value.HostPort;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.ClusterIds;
@@ -13,7 +12,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -27,7 +26,7 @@ import java.util.stream.Stream;
  * @param mayFound whether that flag is {@code new}, and the server has a peer port
  * @param forces whether {@code --force-new-cluster} is set
  * @param checks {@code --membership-checks}
- * @param access the servers that can call this one. It changes when a peer secret becomes required
+ * @param verifiesCallers whether every caller needs the peer secret or a trusted certificate. It changes when a peer secret becomes required
  */
 record BootstrapFlags(
         Member self,
@@ -38,7 +37,7 @@ record BootstrapFlags(
         boolean mayFound,
         boolean forces,
         boolean checks,
-        Supplier<PeerDoor.Access> access) {
+        BooleanSupplier verifiesCallers) {
 
     static BootstrapFlags of(
             String name,
@@ -48,7 +47,7 @@ record BootstrapFlags(
             boolean mayFound,
             boolean forces,
             boolean checks,
-            Supplier<PeerDoor.Access> access) {
+            BooleanSupplier verifiesCallers) {
         List<Member> initial = Bootstrap.forNewCluster(cluster, urls).founders();
         long id = initial.stream()
                 .filter(member -> member.name().equals(name))
@@ -57,7 +56,15 @@ record BootstrapFlags(
                 .orElse(0);
         Member self = new Member(id, name, Bootstrap.texts(urls), List.of(), false);
         return new BootstrapFlags(
-                self, initial, clusterIdOf(initial), cluster.token(), automatic, mayFound, forces, checks, access);
+                self,
+                initial,
+                clusterIdOf(initial),
+                cluster.token(),
+                automatic,
+                mayFound,
+                forces,
+                checks,
+                verifiesCallers);
     }
 
     /** The end of a message about a check, which names the flag that turns it off. {@code auto} refuses that flag. */

@@ -3,7 +3,6 @@ package io.metastore.server.internal.member;
 import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
 
 import io.metastore.api.peer.MembersRequest;
-import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
@@ -38,10 +37,10 @@ import org.jspecify.annotations.Nullable;
  *                   with new: it is an initial member, and has no identity
  *          EXITED   it has a stop mark
  *          RUNNING  otherwise
- * WAITING  RUNNING  founds: it has listened for callers, neither a member of its cluster nor its backup has data, and
- *                   each other initial member has confirmed that for the same token and member list
+ * WAITING  RUNNING  founds: it has listened for callers and refused none for its peer secret, neither a member of its
+ *                   cluster nor its backup has data, and each other initial member has confirmed that for the same token and member list
  *          RUNNING  joins without a leader: its cluster lists its unused identity
- *          JOINING  with auto: exactly one leader of its cluster responds, and is {@link #trusted}
+ *          JOINING  with auto: exactly one leader of its cluster responds
  *          EXITED   with new: its cluster runs, and has no unused identity for it; or a listed peer has another cluster
  * JOINING  RUNNING  that leader returns an ID
  *          WAITING  otherwise
@@ -97,8 +96,8 @@ class BootstrapMachine implements PollLoop.Rules {
     private long listeningSince;
     private boolean foundNoData;
 
-    /** Whether callers of its cluster have responded that this sole initial member could not trust. They may fall silent later. */
-    private boolean refusedCallers;
+    /** Until this time, a caller with another peer secret, or without one, may call again. */
+    private volatile long refusedCallerUntil = Long.MIN_VALUE;
 
     private long joiningClusterId;
 
@@ -189,6 +188,11 @@ class BootstrapMachine implements PollLoop.Rules {
     @Override
     public void called(List<URI> urls, long now) {
         callers.add(urls, now);
+    }
+
+    @Override
+    public void refusedCallerForSecret(long now) {
+        refusedCallerUntil = now + REDIAL;
     }
 
     /** The response of a waiting server, which has no cluster ID. */
@@ -294,6 +298,10 @@ class BootstrapMachine implements PollLoop.Rules {
      * host name leads to m1, and m2 has had time to dial again.
      */
     Optional<String> whyNotListened(Map<URI, MemberReport> responses, long now) {
+        if (now < refusedCallerUntil) {
+            return Optional.of("a caller and this server do not share a peer secret, and the caller may be a member"
+                    + " with data. Give all members the same --peer-secret-file, or stop the caller");
+        }
         if (checksOwnName()
                 && responses.values().stream().noneMatch(own -> own.waitsForCluster() && flags.isAtOwnUrls(own))) {
             listeningSince = now;
@@ -313,12 +321,11 @@ class BootstrapMachine implements PollLoop.Rules {
     }
 
     /**
-     * Whether a cluster has existed: its members have called, or the directory is marked as lost, or has the ID of an added member,
+     * Whether a cluster has existed: the directory is marked as lost, or has the ID of an added member,
      * which does not derive from the token.
      */
     private boolean knowsOfCluster() {
-        return refusedCallers
-                || disk.mark == StopMark.LOST
+        return disk.mark == StopMark.LOST
                 || (disk.identity != null
                         && disk.identity.memberId() != flags.self().id());
     }
@@ -359,17 +366,8 @@ class BootstrapMachine implements PollLoop.Rules {
     }
 
     private BootstrapStep approach(Map<URI, MemberReport> own, Set<URI> withData) {
-        Map<URI, MemberReport> trusted = trusted(own);
-        if (trusted.isEmpty() && !own.isEmpty()) {
-            refusedCallers |= flags.otherInitialMembers().isEmpty();
-            return keepWaiting(
-                    List.of(),
-                    "only the callers " + own.keySet() + " respond, and any server can call. Start a member that"
-                            + " --initial-cluster names, or add a running member to that flag");
-        }
-        List<Member> known = trusted.values().stream()
-                .flatMap(peer -> peer.members().stream())
-                .toList();
+        List<Member> known =
+                own.values().stream().flatMap(peer -> peer.members().stream()).toList();
         Identity stored = disk.identity;
         if (stored != null && isUnusedIn(stored, own.values())) {
             return run(new Start(new Bootstrap(stored, List.of(), known)));
@@ -377,11 +375,7 @@ class BootstrapMachine implements PollLoop.Rules {
         List<Map.Entry<URI, MemberReport>> leaders = own.entrySet().stream()
                 .filter(peer -> peer.getValue().isLeader())
                 .toList();
-        Optional<URI> target = leaders.stream()
-                .map(Map.Entry::getKey)
-                .filter(trusted::containsKey)
-                .findFirst();
-        if (target.isEmpty()) {
+        if (leaders.isEmpty()) {
             return keepWaiting(
                     known,
                     "the members " + withData + " have data, but no leader that accepts new members. Start the other"
@@ -406,19 +400,7 @@ class BootstrapMachine implements PollLoop.Rules {
                 .setJoin(joiner.toProto())
                 .setClusterId(joiningClusterId)
                 .build();
-        return new Poll(Set.of(target.get()), request, "");
-    }
-
-    /**
-     * The responses from the URLs in the flags and the stored peers, and from those that such a response lists. Only these
-     * may name this member's contacts, which receive the cluster key. A sole initial member has only its callers to go by, so
-     * it needs a peer port that no stranger can call.
-     */
-    private Map<URI, MemberReport> trusted(Map<URI, MemberReport> own) {
-        if (flags.otherInitialMembers().isEmpty() && flags.access().get() != PeerDoor.Access.ANY) {
-            return own;
-        }
-        return Callers.vouchedBy(ClusterPeers.union(flags.initial(), disk.peers), own);
+        return new Poll(Set.of(leaders.getFirst().getKey()), request, "");
     }
 
     /**

@@ -173,7 +173,7 @@ public final class ClusterPeers {
             ClusterView view)
             throws IOException {
         List<Listener> listeners = config.peers().listeners();
-        ServerTls tls = listeners.stream().anyMatch(Listener::tls)
+        ServerTls tls = dialer.secret() == null && listeners.stream().anyMatch(Listener::tls)
                 ? ServerTls.load(config.peers().tls(), blocking)
                 : null;
         return PeerNetwork.start(

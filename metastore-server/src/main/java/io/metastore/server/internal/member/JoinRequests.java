@@ -3,17 +3,12 @@ package io.metastore.server.internal.member;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.internal.concurrent.Completions;
-import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.ServerConfig;
-import io.metastore.server.internal.net.peer.PeerDialer;
-import io.metastore.server.internal.net.peer.PeerDiscovery;
-import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.Requester;
 import io.metastore.server.internal.replication.cluster.Membership;
 import io.metastore.storage.cluster.Member;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -32,23 +27,17 @@ public final class JoinRequests {
     private record Running(Replica replica, Membership membership, Executor worker) {}
 
     private final boolean automatic;
-    private final boolean clientsNeedCertificates;
-    private final InitialCluster initial;
+    private final boolean needsHttps;
     private final int maxLearners;
-    private final PeerDialer dialer;
-    private final Duration pollTimeout;
 
     /** Requests are not queued, because a late one could replace the member that an earlier one has added. */
     private final AtomicBoolean busy = new AtomicBoolean();
 
     private volatile @Nullable Running running;
 
-    public JoinRequests(ServerConfig config, PeerDialer dialer) {
-        this.dialer = dialer;
-        this.pollTimeout = PollLoop.timeout(config);
+    public JoinRequests(ServerConfig config) {
         this.automatic = config.initialCluster().automatic();
-        this.clientsNeedCertificates = config.front().tls().requiresClientCertificate();
-        this.initial = config.initialCluster();
+        this.needsHttps = config.peers().verifiesCertificates();
         this.maxLearners = config.maxLearners();
     }
 
@@ -57,7 +46,7 @@ public final class JoinRequests {
         running = new Running(replica, membership, worker);
     }
 
-    /** @param verified whether the caller has presented a trusted peer certificate */
+    /** @param verified whether the caller has shown the peer secret or a trusted peer certificate */
     CompletableFuture<MembersResponse> answer(
             MembersRequest request, boolean verified, Supplier<MembersResponse> list) {
         Running now = running;
@@ -93,9 +82,7 @@ public final class JoinRequests {
         JoinRule rule = new JoinRule(
                 automatic,
                 verified,
-                !clientsNeedCertificates && !replica.state().auth().state().enabled(),
-                member -> JoinRule.isListedIn(initial, member),
-                this::waitsAtItsUrl,
+                needsHttps,
                 maxLearners,
                 id -> id == replica.memberId() || replica.peers().isConnected(id),
                 now.membership::isReady);
@@ -123,23 +110,6 @@ public final class JoinRequests {
                             added.peerUrls());
                     return added.id();
                 });
-    }
-
-    private boolean waitsAtItsUrl(Member joiner) {
-        try {
-            return PeerDiscovery.askAll(
-                            dialer,
-                            PeerUrls.of(joiner),
-                            MembersRequest.getDefaultInstance(),
-                            pollTimeout,
-                            failure -> {})
-                    .values()
-                    .stream()
-                    .anyMatch(response -> JoinRule.isWaiting(joiner, PeerResponses.read(response)));
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
     }
 
     private static CompletableFuture<Long> refused(String reason) {

@@ -1,31 +1,23 @@
 package io.metastore.server.internal.member;
 
-import io.metastore.server.config.InitialCluster;
-import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
-import java.net.URI;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongPredicate;
-import java.util.function.Predicate;
 
 /**
  * The leader's decision on a request to join. It depends only on the present state, so either side can crash after any step.
  *
  * @param automatic whether the leader runs with {@code --initial-cluster-state=auto}
  * @param verified whether TLS has authenticated the caller
- * @param open whether clients need neither a login nor a certificate, so that anyone could add a member
- * @param inFlags whether the leader's {@code --initial-cluster} has the joiner
- * @param waitsAtItsUrl whether a poll of the joiner's peer URL finds it there. It is called only for URLs that the leader knows
+ * @param needsHttps whether the members have certificates. The leader verifies a joiner as a server only at an https URL
  * @param running whether a member is the leader or connected to it
  * @param caughtUp whether a learner has nearly all of the log
  */
 record JoinRule(
         boolean automatic,
         boolean verified,
-        boolean open,
-        Predicate<Member> inFlags,
-        Predicate<Member> waitsAtItsUrl,
+        boolean needsHttps,
         int maxLearners,
         LongPredicate running,
         LongPredicate caughtUp) {
@@ -53,6 +45,13 @@ record JoinRule(
         if (!automatic) {
             return new Refuse(NOT_OPTED_IN);
         }
+        if (!verified) {
+            return new Refuse("this server has shown neither the peer secret nor a peer certificate; give it the same"
+                    + " --peer-secret-file, or add it with etcdctl member add");
+        }
+        if (needsHttps && !joiner.peerUrls().stream().allMatch(url -> url.startsWith("https://"))) {
+            return new Refuse("the members have peer certificates, so use https in the peer URLs " + joiner.peerUrls());
+        }
 
         for (Member member : earlier) {
             if (!member.name().equals(joiner.name()) || !hasSameUrls(member, joiner)) {
@@ -61,14 +60,6 @@ record JoinRule(
             if (running.test(member.id())) {
                 return new Refuse(member + " is still running");
             }
-        }
-        boolean needsNoProof = verified || (open && earlier.isEmpty());
-        if (!needsNoProof && earlier.isEmpty() && !inFlags.test(joiner)) {
-            return new Refuse("clients need a login or a certificate, so a new name needs --peer-secret-file or a"
-                    + " verified peer certificate; otherwise add it with etcdctl member add");
-        }
-        if (!needsNoProof && !waitsAtItsUrl.test(joiner)) {
-            return new Refuse("the leader does not find this server at its peer URLs " + joiner.peerUrls());
         }
         if (!earlier.isEmpty()) {
             return new Add(earlier.get(0).id());
@@ -89,20 +80,6 @@ record JoinRule(
      */
     static boolean isReservedFor(Member member, Member joiner) {
         return !member.hasStarted() && hasSameUrls(member, joiner);
-    }
-
-    /** Such a joiner is expected although the member list lacks it, as after a force or an interrupted replacement. */
-    static boolean isListedIn(InitialCluster initial, Member joiner) {
-        List<URI> listed = initial.peerUrlsByName().get(joiner.name());
-        return listed != null && Set.copyOf(listed).equals(Set.copyOf(PeerUrls.of(joiner)));
-    }
-
-    /** Whether the response is that of the joiner. Whoever has sent the request, this server then sends the same one. */
-    static boolean isWaiting(Member joiner, MemberReport response) {
-        return response.waitsForCluster()
-                && response.automatic()
-                && response.responder().name().equals(joiner.name())
-                && hasSameUrls(response.responder(), joiner);
     }
 
     private static boolean hasSameUrls(Member member, Member joiner) {

@@ -35,20 +35,10 @@ final class PeerResponses {
                 .build();
     }
 
-    /** Leaves out the responses {@link #isOfOldBuild of old builds}. */
     static Map<URI, MemberReport> read(Map<URI, MembersResponse> responses) {
         Map<URI, MemberReport> reports = new LinkedHashMap<>();
-        responses.forEach((url, response) -> {
-            if (!isOfOldBuild(response)) {
-                reports.put(url, read(response));
-            }
-        });
+        responses.forEach((url, response) -> reports.put(url, read(response)));
         return reports;
-    }
-
-    /** Whether the response lacks a field that every supported release sends. */
-    static boolean isOfOldBuild(MembersResponse response) {
-        return !response.hasResponder() || (response.getClusterId() != 0 && !response.hasAppliedIndex());
     }
 
     static MembersResponse write(MemberReport report) {

@@ -2,13 +2,11 @@ package io.metastore.server.internal.member;
 
 import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
 
-import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
-import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.Member;
@@ -23,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -63,8 +62,8 @@ class Placement implements PollLoop.Rules {
     private final long process;
     private final long self;
     private final Callers callers = new Callers(BootstrapMachine.REDIAL);
-    /** Whether a server with this cluster ID has responded that runs an old build. It may have later writes. */
-    private boolean oldBuildRuns;
+    /** The servers that a poll has reached, and whose peer secret this one lacks. They may be members with later writes. */
+    private final Set<URI> withOtherSecret = new TreeSet<>();
 
     private Set<URI> polled = Set.of();
     private Map<URI, PeerHeaders> greetings = Map.of();
@@ -142,8 +141,8 @@ class Placement implements PollLoop.Rules {
     }
 
     @Override
-    public void metOldBuild(long clusterId) {
-        oldBuildRuns |= clusterId == stored.clusterId();
+    public void lacksSecretOf(Set<URI> servers) {
+        withOtherSecret.addAll(servers);
     }
 
     /** A copy can wait for days, and each poll costs the original's members a TLS handshake. */
@@ -156,7 +155,7 @@ class Placement implements PollLoop.Rules {
     public BootstrapStep polled(Map<URI, MemberReport> all, long now) {
         // This member announces the URLs of the newest list, and its peers dial them. So a stranger must not supply
         // that list.
-        Map<URI, MemberReport> responses = flags.access().get() == PeerDoor.Access.VERIFIED
+        Map<URI, MemberReport> responses = flags.verifiesCallers().getAsBoolean()
                 ? all
                 : Callers.vouchedBy(ClusterPeers.union(stored.members(), flags.initial()), all);
         MemberReport newest = responses.values().stream()
@@ -373,9 +372,9 @@ class Placement implements PollLoop.Rules {
                 .map(peer -> peer.responder().name())
                 .distinct()
                 .collect(Collectors.toCollection(ArrayList::new));
-        if (oldBuildRuns) {
-            running.add("a member that runs " + Handshake.OLD_BUILD);
-        }
+        urlsOf(stored.members()).stream()
+                .filter(withOtherSecret::contains)
+                .forEach(url -> running.add(url + ", whose --peer-secret-file this server lacks"));
         return running.isEmpty()
                 ? run
                 : new Exit(

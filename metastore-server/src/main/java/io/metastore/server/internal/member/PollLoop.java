@@ -7,7 +7,6 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.net.peer.ClusterView;
-import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerHeaders;
@@ -41,8 +40,11 @@ public final class PollLoop {
 
         BootstrapStep polled(Map<URI, MemberReport> responses, long now);
 
-        /** Called before {@link #polled}, whose responses lack those of old builds. */
-        default void metOldBuild(long clusterId) {}
+        /** Called before {@link #polled}, with the polled servers that have a peer secret which this one lacks. */
+        default void lacksSecretOf(Set<URI> servers) {}
+
+        /** Called on an event loop when this server and a caller share no peer secret, although one of them has one. */
+        default void refusedCallerForSecret(long now) {}
 
         /** The pause after a poll that has decided nothing. */
         Duration pause(Duration electionTimeout);
@@ -143,14 +145,15 @@ public final class PollLoop {
             failures.clear();
             Duration timeout = poll.request().hasJoin() ? JOIN_TIMEOUT : timeout(config);
             PeerDiscovery.greetAll(dialer, poll.greetings(), timeout);
+            Set<URI> withOtherSecret = new ConcurrentSkipListSet<>();
             Map<URI, MembersResponse> responses =
-                    PeerDiscovery.askAll(dialer, poll.contacts(), poll.request(), timeout, failures::add);
-            responses.forEach((url, response) -> {
-                if (PeerResponses.isOfOldBuild(response)) {
-                    failures.add(url + " runs " + Handshake.OLD_BUILD);
-                    rules.metOldBuild(response.getClusterId());
-                }
-            });
+                    PeerDiscovery.askAll(dialer, poll.contacts(), poll.request(), timeout, failure -> {
+                        failures.add(failure.message());
+                        if (failure.lacksSecret()) {
+                            withOtherSecret.add(failure.url());
+                        }
+                    });
+            rules.lacksSecretOf(withOtherSecret);
             Map<URI, MemberReport> reports = PeerResponses.read(responses);
             step = rules.polled(reports, now());
             if (step instanceof Poll) {
@@ -190,6 +193,11 @@ public final class PollLoop {
         public boolean acceptsPeers(PeerHeaders caller) {
             rules.dialed(caller, now());
             return false;
+        }
+
+        @Override
+        public void refusedCallerForSecret() {
+            rules.refusedCallerForSecret(now());
         }
 
         @Override

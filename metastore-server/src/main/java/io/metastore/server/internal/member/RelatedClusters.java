@@ -3,7 +3,6 @@ package io.metastore.server.internal.member;
 import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
 
 import io.metastore.api.peer.MembersRequest;
-import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
@@ -171,7 +170,7 @@ class RelatedClusters {
      * the one that has forgotten its members, so it believes every caller.
      */
     private List<URI> believed(MemberReport own, Set<URI> calling) {
-        boolean believesAll = flags.access().get() == PeerDoor.Access.VERIFIED
+        boolean believesAll = flags.verifiesCallers().getAsBoolean()
                 || own.provisional()
                 || own.members().stream().filter(member -> !member.learner()).count() <= 1;
         List<URI> known = urlsOf(Stream.of(flags.initial(), former, founder)

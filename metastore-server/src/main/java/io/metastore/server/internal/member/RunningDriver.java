@@ -14,7 +14,6 @@ import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
 import io.metastore.server.internal.member.RunningMachine.State;
-import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerNetwork;
@@ -67,7 +66,6 @@ public final class RunningDriver {
     private final Set<URI> ignored = ConcurrentHashMap.newKeySet();
 
     private volatile long nextRefusalLog = now();
-    private volatile long nextOldBuildLog = now();
 
     /** Null until Raft has started. */
     private volatile @Nullable Running running;
@@ -347,15 +345,7 @@ public final class RunningDriver {
 
         @Override
         public Map<URI, MembersResponse> ask(Poll poll) throws InterruptedException {
-            Map<URI, MembersResponse> responses =
-                    PeerDiscovery.askAll(running().dialer, poll.contacts(), poll.request(), pollTimeout, failure -> {});
-            responses.forEach((url, response) -> {
-                if (PeerResponses.isOfOldBuild(response) && now() - nextOldBuildLog >= 0) {
-                    nextOldBuildLog = now() + LOG_INTERVAL_MILLIS;
-                    LOG.warn("ignoring a server url={} reason=it runs {}", url, Handshake.OLD_BUILD);
-                }
-            });
-            return responses;
+            return PeerDiscovery.askAll(running().dialer, poll.contacts(), poll.request(), pollTimeout, failure -> {});
         }
 
         @Override

@@ -61,7 +61,7 @@ record Seating(BootstrapFlags flags, Placement.Flagged flagged, MemberReport sto
     }
 
     private Seat.Place placeAfterForce(Run run, List<URI> announced) {
-        if (removed || (runsElsewhere(run) && !flagged.advertised().isEmpty())) {
+        if (removed || (runsElsewhere(run) && !flagged.advertised().isEmpty() && flags.checks())) {
             return new Seat.Forced(announced);
         }
         return runsElsewhere(run) && flags.checks() ? new Seat.Displaced(run.listed()) : new Seat.AtItsPlace(List.of());

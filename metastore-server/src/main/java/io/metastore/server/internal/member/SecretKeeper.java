@@ -4,6 +4,7 @@ import io.metastore.api.peer.MembersRequest;
 import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.server.config.PeerDoor;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.auth.SecretFiles;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.StartMarks;
@@ -11,8 +12,6 @@ import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.tls.SecretTls;
 import io.metastore.server.internal.replication.Replica;
-import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.cluster.Levels;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,8 +25,7 @@ import org.slf4j.LoggerFactory;
  * Decides whether a member with a peer secret still allows plaintext, and tells its peers of a new secret.
  *
  * <p>A member that gets the secret in a rolling restart allows plaintext until it has reached every peer with TLS, and stores that.
- * A member that starts without data never allows it. A hold below the level of peer secrets allows it again, so that the members can
- * restart without the secret, or with the previous release. Confined to one worker.
+ * A member that starts without data, or first after a restore or an import, never allows it. Confined to one worker.
  */
 public final class SecretKeeper {
     public static final Duration INTERVAL = Duration.ofMillis(250);
@@ -54,13 +52,32 @@ public final class SecretKeeper {
     }
 
     /**
+     * Refuses {@code auto} without a peer secret or certificates. Nothing else can tell a new member from a stranger.
+     *
+     * @param given as for {@link #load}
+     */
+    public static void requireProofForAuto(ServerConfig config, @Nullable PeerSecrets given) throws StartException {
+        PeerDoor peers = config.peers();
+        if (config.initialCluster().automatic()
+                && given == null
+                && peers.secretFile() == null
+                && !peers.verifiesCertificates()) {
+            throw new StartException(
+                    "--initial-cluster-state=auto needs a peer secret or peer certificates, or any host"
+                            + " could join and read all keys. Add --peer-secret-file=FILE, with the same file on every member, from"
+                            + " (umask 077; openssl rand -hex 32 >FILE). Certificates need --peer-trusted-ca-file, and only https in"
+                            + " --listen-peer-urls. For plaintext peers, use --initial-cluster-state=new and etcdctl member add");
+        }
+    }
+
+    /**
      * Returns null if the member has no peer secret.
      *
      * @param given the host application's secrets, which replace the file
      * @throws IOException if the settings are unusable, with a message for the operator
      */
     public static @Nullable SecretTls load(ServerConfig config, @Nullable PeerSecrets given, DataDirectory data)
-            throws IOException {
+            throws IOException, StartException {
         Path file = config.peers().secretFile();
         SecretTls tls;
         if (given != null && !config.peers().fitsSecret()) {
@@ -74,11 +91,13 @@ public final class SecretKeeper {
         } else {
             return null;
         }
-        tls.setRequired(!data.hasLog() || data.marks().requiresSecret());
+        tls.setRequired(!data.hasLog()
+                || data.marks().requiresSecret()
+                || (data.isFounded() && BootstrapDriver.isUnusedRestore(data)));
         return tls;
     }
 
-    /** Call it periodically, with whether the member list and the hold are current. Blocks. */
+    /** Call it periodically, with whether the member list is current. Blocks. */
     public void tick(boolean caughtUp) throws InterruptedException {
         tls.reload();
         List<Member> peers = replica.state().members().members().stream()
@@ -95,29 +114,23 @@ public final class SecretKeeper {
                     failure -> {});
             presented = current;
         }
-        if (caughtUp) {
+        if (caughtUp && !tls.isRequired()) {
             decide(peers);
         }
     }
 
     private void decide(List<Member> peers) {
-        Levels levels = replica.state().members().levels();
-        boolean held = levels.isHeld() && levels.hold().getLevel() < FeatureLevel.PEER_SECRET;
         List<String> without = peers.stream()
                 .filter(peer -> peer.hasStarted() && !replica.peers().usesSecret(peer.id()))
                 .map(Member::name)
                 .toList();
-        boolean required = !held && (tls.isRequired() || without.isEmpty());
         try {
-            if (required != tls.isRequired()) {
-                marks.noteRequiresSecret(required);
-                tls.setRequired(required);
-                LOG.info(
-                        required
-                                ? "all members have the peer secret; refusing plaintext peers"
-                                : "the feature level is held; allowing plaintext peers");
-            } else if (!required && isWarningDue()) {
-                LOG.warn("plaintext peers are still allowed held={} members-without-secret={}", held, without);
+            if (without.isEmpty()) {
+                marks.noteRequiresSecret(true);
+                tls.setRequired(true);
+                LOG.info("all members have the peer secret; refusing plaintext peers");
+            } else if (isWarningDue()) {
+                LOG.warn("plaintext peers are still allowed members-without-secret={}", without);
             }
         } catch (IOException failure) {
             if (isWarningDue()) {

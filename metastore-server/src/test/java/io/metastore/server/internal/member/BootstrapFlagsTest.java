@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
-import io.metastore.server.config.PeerDoor;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.ArrayList;
@@ -51,7 +50,6 @@ class BootstrapFlagsTest {
 
     private static BootstrapFlags flags(String name, String list, String token) throws ConfigException {
         InitialCluster cluster = InitialCluster.of(list, token);
-        return BootstrapFlags.of(
-                name, cluster.requireMember(name), cluster, true, false, false, true, () -> PeerDoor.Access.ANY);
+        return BootstrapFlags.of(name, cluster.requireMember(name), cluster, true, false, false, true, () -> false);
     }
 }

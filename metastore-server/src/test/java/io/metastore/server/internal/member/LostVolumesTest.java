@@ -4,11 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.peer.MembersRequest;
-import io.metastore.api.rpc.AuthEnableRequest;
-import io.metastore.api.rpc.AuthGrpc;
-import io.metastore.api.rpc.AuthRoleAddRequest;
-import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.server.config.Flag;
@@ -321,6 +316,7 @@ class LostVolumesTest extends VolumeScenario {
 
     @Test
     void clusterThatHasNotOptedInTakesOnlyMembersThatAnOperatorAdded() throws Exception {
+        secret = SECRET;
         initial = List.of(a);
         startAll("new");
         assertThat(a.refusalOf(b.name, b.peerUrl)).contains("must use --initial-cluster-state=auto too");
@@ -330,26 +326,5 @@ class LostVolumesTest extends VolumeScenario {
                 .cluster()
                 .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(b.peerUrl).build());
         assertThat(b.has("old")).isTrue();
-    }
-
-    @Test
-    void joiningWithoutACertificateIsRefusedOnceAuthIsEnabled() throws Exception {
-        initial = List.of(a);
-        startAll("new");
-        AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(a.voter().channel());
-        auth.userAdd(AuthUserAddRequest.newBuilder()
-                .setName("root")
-                .setPassword("secret")
-                .build());
-        auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("root").build());
-        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser("root")
-                .setRole("root")
-                .build());
-        auth.authEnable(AuthEnableRequest.getDefaultInstance());
-        a.kill();
-
-        a.launch("auto").voter();
-        assertThat(a.refusalOf(b.name, b.peerUrl)).contains("a new name needs");
     }
 }

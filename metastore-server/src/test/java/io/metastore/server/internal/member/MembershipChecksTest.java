@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.server.config.Flag;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,19 @@ class MembershipChecksTest extends VolumeScenario {
 
         assertThat(c.members()).hasSize(1);
         assertThat(c.has("old")).isTrue();
+    }
+
+    @Test
+    void forceOnASparePortKeepsTheListedUrl() throws Exception {
+        initial = List.of(a);
+        startAll("new");
+        a.kill();
+        String listed = a.peerUrl;
+        a.peerUrl = b.peerUrl;
+
+        a.launch("new", Map.of(Flag.MEMBERSHIP_CHECKS, "false", Flag.FORCE_NEW_CLUSTER, "true"));
+
+        assertThat(a.members().getFirst().getPeerURLsList()).containsExactly(listed);
     }
 
     @Test

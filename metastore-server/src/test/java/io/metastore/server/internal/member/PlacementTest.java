@@ -2,13 +2,13 @@ package io.metastore.server.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** A server starts on the data of member c, and advertises a new URL beside the listed one. */
@@ -24,7 +24,7 @@ class PlacementTest {
     private static final Run WITHHOLDS = CLAIMS.asCopy();
 
     private final Placement placement = new Placement(
-            new BootstrapFlags(C, List.of(A, B, C), 7, "token", false, true, false, true, () -> PeerDoor.Access.ANY),
+            new BootstrapFlags(C, List.of(A, B, C), 7, "token", false, true, false, true, () -> false),
             new Placement.Flagged(BOTH, BOTH, BOTH, List.of()),
             running(C),
             0,
@@ -86,15 +86,15 @@ class PlacementTest {
     }
 
     @Test
-    void forceIsRefusedBesideAnOldBuildOfItsOwnClusterOnly() {
-        placement.metOldBuild(8);
+    void forceIsRefusedBesideAMemberWhoseSecretItLacks() {
+        placement.lacksSecretOf(Set.of(url(member(9))));
         assertThat(placement.guardForce(CLAIMS, List.of())).isEqualTo(CLAIMS);
 
-        placement.metOldBuild(7);
+        placement.lacksSecretOf(Set.of(url(A)));
         assertThat(placement.guardForce(CLAIMS, List.of()))
                 .isInstanceOfSatisfying(
                         BootstrapStep.Exit.class,
-                        exit -> assertThat(exit.reason()).contains("cannot force", "stop all members, upgrade them"));
+                        exit -> assertThat(exit.reason()).contains("cannot force", "--peer-secret-file"));
     }
 
     private static Member member(long id) {

@@ -75,6 +75,8 @@ enum PlantedFault {
     SOLE_MEMBER_WITH_NEW_DOES_NOT_LISTEN("founded beside its running cluster"),
     ONLY_AUTO_CALLS_THE_REMOVED_FOUNDER("founded a second cluster"),
 
+    CALLER_WITH_ANOTHER_SECRET_IS_IGNORED("founded beside its running cluster"),
+    FORCE_IGNORES_MEMBERS_WITH_ANOTHER_SECRET("forced beside a running member"),
     /** {@link SimulatedProcedures} applies this one. */
     RESTORE_FORGETS_THE_OLD_MEMBERS("serves beside the old cluster"),
 
@@ -102,7 +104,7 @@ enum PlantedFault {
                 flags.mayFound() && this != (alone ? SOLE_MEMBER_WITH_NEW_DOES_NOT_LISTEN : NEW_IGNORES_SILENT_PEERS),
                 flags.forces(),
                 flags.checks() || this == (flags.forces() ? UNCHECKED_FORCE_ACTS_ONCE : UNCHECKED_MEMBER_WAITS),
-                flags.access());
+                flags.verifiesCallers());
     }
 
     VoterMarks voterMarks(SimulatedPod pod) {
@@ -148,6 +150,13 @@ enum PlantedFault {
                         ? new BootstrapStep.Start(new Bootstrap(
                                 new Identity(flags.clusterId(), flags.self().id()), flags.initial(), flags.initial()))
                         : step;
+            }
+
+            @Override
+            public void refusedCallerForSecret(long now) {
+                if (fault != CALLER_WITH_ANOTHER_SECRET_IS_IGNORED) {
+                    super.refusedCallerForSecret(now);
+                }
             }
 
             @Override
@@ -197,6 +206,11 @@ enum PlantedFault {
             @Override
             Map<URI, PeerHeaders> greetingsTo(MemberReport newest, Map<URI, MemberReport> responses) {
                 return fault == WAITING_MEMBERS_DO_NOT_GREET ? Map.of() : super.greetingsTo(newest, responses);
+            }
+
+            @Override
+            public void lacksSecretOf(Set<URI> servers) {
+                super.lacksSecretOf(fault == FORCE_IGNORES_MEMBERS_WITH_ANOTHER_SECRET ? Set.of() : servers);
             }
 
             @Override

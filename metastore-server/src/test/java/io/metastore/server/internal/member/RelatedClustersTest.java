@@ -3,7 +3,6 @@ package io.metastore.server.internal.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.peer.MembersResponse;
-import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
 import io.metastore.storage.cluster.Member;
@@ -25,7 +24,7 @@ class RelatedClustersTest {
             .build();
 
     private final RelatedClusters related = new RelatedClusters(
-            new BootstrapFlags(A, List.of(A), 7, "token", false, true, false, true, () -> PeerDoor.Access.ANY),
+            new BootstrapFlags(A, List.of(A), 7, "token", false, true, false, true, () -> false),
             List.of(B, C),
             false,
             List.of());
@@ -67,19 +66,6 @@ class RelatedClustersTest {
         return related.polls(PeerResponses.read(own), false, 0).stream()
                 .flatMap(poll -> poll.contacts().stream())
                 .toList();
-    }
-
-    @Test
-    void responsesOfOldBuildsAreLeftOut() {
-        MembersResponse.Builder current = serving(7, B, A, B, C).toBuilder();
-        MembersResponse waiting =
-                MembersResponse.newBuilder().setResponder(C.toProto()).build();
-        Map<URI, MembersResponse> responses = Map.of(
-                url(A), current.clone().clearResponder().build(),
-                url(B), current.clone().clearAppliedIndex().build(),
-                url(C), waiting);
-
-        assertThat(PeerResponses.read(responses)).containsOnlyKeys(url(C));
     }
 
     private Optional<BootstrapStep> compare(boolean hasServed, Map<URI, MembersResponse> responses) {

@@ -125,6 +125,7 @@ final class SimulatedCluster {
         SimulatedPod copy = machine();
         copy.volume = original.volume.copy();
         copy.state = original.state;
+        copy.secret = original.secret;
         copy.initialMembers = original.initialMembers;
         return copy;
     }

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -62,8 +63,21 @@ final class SimulatedNetwork {
         return caller.resolvesItselfLocally && url.equals(caller.url) ? null : resolve(url);
     }
 
-    private boolean isConnected(SimulatedPod caller, SimulatedPod target) {
-        return target != null && (caller == cutOff) == (target == cutOff);
+    /** Attempts a connection. Each side that is starting learns of a refusal for the secret, as far as the real one can. */
+    private boolean connects(SimulatedPod caller, URI url, SimulatedPod target) {
+        if (target == null || (caller == cutOff) != (target == cutOff)) {
+            return false;
+        }
+        if (caller.secret == target.secret) {
+            return true;
+        }
+        if (!target.runs()) {
+            target.process.starting.refusedCallerForSecret(world.now);
+        }
+        if (caller.process != null && !caller.runs() && target.secret != SimulatedPod.NO_SECRET) {
+            caller.process.starting.lacksSecretOf(Set.of(url));
+        }
+        return false;
     }
 
     boolean isReliable() {
@@ -76,7 +90,7 @@ final class SimulatedNetwork {
         Map<URI, MembersResponse> responses = new LinkedHashMap<>();
         poll.greetings().forEach((url, headers) -> {
             SimulatedPod target = resolve(url);
-            if (isConnected(caller, target) && !target.runs()) {
+            if (connects(caller, url, target) && !target.runs()) {
                 target.process.starting.dialed(headers, world.now);
             }
         });
@@ -89,7 +103,7 @@ final class SimulatedNetwork {
             if (target == null && caller.serves() && !founder) {
                 unanswered.merge(caller + " to " + url, 1, Integer::sum);
             }
-            if (isConnected(caller, target) && !isLost()) {
+            if (connects(caller, url, target) && !isLost()) {
                 MembersResponse response = respond(target, poll.request());
                 if (!isLost()) {
                     responses.put(url, response);
@@ -175,7 +189,7 @@ final class SimulatedNetwork {
 
     private void dial(SimulatedPod caller, long member, URI url) {
         SimulatedPod target = resolve(url);
-        if (!isConnected(caller, target) || !caller.runs() || caller.process.links.containsKey(member)) {
+        if (!connects(caller, url, target) || !caller.runs() || caller.process.links.containsKey(member)) {
             return;
         }
         PeerHeaders headers = caller.process.handshake.headersTo(member, url);
@@ -258,7 +272,8 @@ final class SimulatedNetwork {
     void replayOldList(SimulatedPod joiner, SimulatedLog log) {
         for (Member member : forcesReportRemovals ? log.dropped() : List.<Member>of()) {
             SimulatedPod old = resolve(urls(member).get(0));
-            if (isConnected(joiner, old)
+            if (old != null
+                    && connects(joiner, old.url, old)
                     && old.runs()
                     && old.volume.log != null
                     && old.process.handshake.refusalOf(joiner.process.handshake.headersTo(member.id(), old.url))

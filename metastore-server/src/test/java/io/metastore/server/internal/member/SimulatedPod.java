@@ -2,7 +2,6 @@ package io.metastore.server.internal.member;
 
 import io.metastore.raft.internal.storage.VoterMarks;
 import io.metastore.server.config.InitialCluster;
-import io.metastore.server.config.PeerDoor;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
@@ -20,13 +19,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 
 /** A pod or a machine in {@link SimulatedPods}: its arguments, its volume and its process. */
 final class SimulatedPod {
     private static final Map<List<Object>, BootstrapFlags> FLAGS = new ConcurrentHashMap<>();
 
     private static final List<URI> DEFAULT_URLS = List.of(URI.create("http://localhost:2380"));
+
+    static final int NO_SECRET = 0;
 
     /** {@code --initial-cluster-state}. */
     enum InitialState {
@@ -167,6 +167,9 @@ final class SimulatedPod {
     /** Whether its host resolves its own name to a loopback address, where it does not listen. */
     boolean resolvesItselfLocally;
 
+    /** Its peer secret. Only pods with the same one can talk. */
+    int secret = 1;
+
     boolean memoryEngine;
     boolean checks = true;
     boolean forceFlag;
@@ -198,7 +201,7 @@ final class SimulatedPod {
                     true,
                     forceFlag,
                     checks,
-                    () -> PeerDoor.Access.ANY);
+                    this::hasSecret);
         }
         if (initialMembers != null) {
             InitialCluster cluster = new InitialCluster(initialMembers, "etcd-cluster", false, true);
@@ -210,7 +213,7 @@ final class SimulatedPod {
                     state == InitialState.NEW,
                     forceFlag,
                     checks,
-                    accessWith(initialMembers.size()));
+                    this::hasSecret);
         }
         return FLAGS.computeIfAbsent(
                 List.of(url, listedNamespace, replicas, forceFlag),
@@ -222,12 +225,11 @@ final class SimulatedPod {
                         false,
                         forceFlag,
                         true,
-                        accessWith(replicas)));
+                        () -> true));
     }
 
-    /** Pods believe as few callers as they can. One that lists only itself has no other way to rejoin. */
-    private static Supplier<PeerDoor.Access> accessWith(int initialMembers) {
-        return () -> initialMembers == 1 ? PeerDoor.Access.VERIFIED : PeerDoor.Access.ANY;
+    private boolean hasSecret() {
+        return secret != NO_SECRET;
     }
 
     Placement.Flagged flagged() {

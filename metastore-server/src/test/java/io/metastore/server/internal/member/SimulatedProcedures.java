@@ -31,6 +31,7 @@ final class SimulatedProcedures {
     private final boolean automatic;
     private final boolean memoryEngine;
     private final boolean checks;
+    private final int secret;
 
     /** Whether all members still have the flags with which they founded the cluster. */
     private boolean asFounded = true;
@@ -43,6 +44,7 @@ final class SimulatedProcedures {
         this.automatic = random.nextInt(3) == 0;
         this.memoryEngine = random.nextBoolean();
         this.checks = automatic || random.nextInt(3) > 0;
+        this.secret = automatic || random.nextBoolean() ? 1 : SimulatedPod.NO_SECRET;
     }
 
     /** Returns the first violation, with the steps that led to it. */
@@ -60,7 +62,7 @@ final class SimulatedProcedures {
             return Optional.empty();
         } catch (AssertionError violation) {
             return Optional.of(violation.getMessage() + ", seed " + seed + ", auto " + automatic + ", memory engine "
-                    + memoryEngine + ", checks " + checks + "\n" + cluster.trace());
+                    + memoryEngine + ", checks " + checks + ", secret " + secret + "\n" + cluster.trace());
         }
     }
 
@@ -77,6 +79,7 @@ final class SimulatedProcedures {
         SimulatedPod pod = cluster.machine();
         pod.memoryEngine = memoryEngine;
         pod.checks = checks;
+        pod.secret = secret;
         return pod;
     }
 
@@ -86,7 +89,7 @@ final class SimulatedProcedures {
     private Set<Long> act(SimulatedPod pod, List<SimulatedPod> others) {
         Set<Long> writes = cluster.leader().orElseThrow().volume.writes();
         boolean spare = others.size() > 1; // the others are a quorum
-        switch (random.nextInt(11)) {
+        switch (random.nextInt(12)) {
             case 0 -> restartWithoutInitialFlags();
             case 1 -> moveBeforeTheUpdate(pod);
             case 2 -> {
@@ -102,7 +105,8 @@ final class SimulatedProcedures {
                 }
             }
             case 4 -> {
-                if (spare) {
+                // Without the checks, an empty member that lists only itself founds a cluster, as in etcd.
+                if (spare && (checks || pod.initialMembers.size() > 1)) {
                     cluster.wipe(pod);
                     cluster.start(pod);
                     asFounded = false;
@@ -123,6 +127,13 @@ final class SimulatedProcedures {
                 }
             }
             case 8 -> putAllBack();
+            case 10 -> {
+                if (checks && secret != SimulatedPod.NO_SECRET && !others.isEmpty()) {
+                    forceWithAnotherSecret(pod);
+                } else if (checks && secret != SimulatedPod.NO_SECRET && asFounded) {
+                    growAndRebuildWithAnotherSecret(pod);
+                }
+            }
             case 9 -> {
                 if (spare) {
                     return restoreBesideTheOldMembers(pod, others);
@@ -139,6 +150,49 @@ final class SimulatedProcedures {
             }
         }
         return writes;
+    }
+
+    /** With auto, a server without a secret does not start at all. */
+    private void giveAnotherSecret(SimulatedPod pod) {
+        pod.secret = automatic || random.nextBoolean() ? secret + 1 : SimulatedPod.NO_SECRET;
+        world.note(pod, "gets the secret " + pod.secret);
+    }
+
+    private void forceWithAnotherSecret(SimulatedPod pod) {
+        cluster.stop(pod);
+        giveAnotherSecret(pod);
+        pod.volume.flagSeen = false;
+        cluster.force(pod);
+        world.rounds(1);
+        world.require(exitOf(pod).contains("--peer-secret-file"), pod, "forced beside a running member");
+        cluster.stop(pod);
+        pod.forceFlag = false;
+        pod.secret = secret;
+        cluster.start(pod);
+    }
+
+    /** The first member still lists only itself, so only the calls of the others can keep it from founding a cluster. */
+    private void growAndRebuildWithAnotherSecret(SimulatedPod first) {
+        growToThree();
+        cluster.wipe(first);
+        giveAnotherSecret(first);
+        cluster.start(first);
+        cluster.settle();
+        world.require(waitOf(first).contains("--peer-secret-file"), first, "founded beside its running cluster");
+        cluster.stop(first);
+        first.secret = secret;
+        cluster.start(first);
+    }
+
+    private void growToThree() {
+        asFounded = false;
+        for (int i = 0; i < 2; i++) {
+            SimulatedPod pod = machine();
+            members.add(pod);
+            add(pod);
+            cluster.start(pod);
+            cluster.settle();
+        }
     }
 
     private void restartWithoutInitialFlags() {
@@ -246,14 +300,7 @@ final class SimulatedProcedures {
 
     /** The first member keeps an {@code --initial-cluster} of only itself, as with kubeadm or the library. */
     private void growAndLoseTheFirstDisk(SimulatedPod first) {
-        asFounded = false;
-        for (int i = 0; i < 2; i++) {
-            SimulatedPod pod = machine();
-            members.add(pod);
-            add(pod);
-            cluster.start(pod);
-            cluster.settle();
-        }
+        growToThree();
         cluster.wipe(first);
         boolean removes = random.nextBoolean();
         if (removes) {

@@ -6,7 +6,6 @@ import io.metastore.raft.internal.storage.VoterMarks.Position;
 import io.metastore.raft.internal.storage.VoterMarks.Report;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.net.peer.PeerException;
-import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.server.internal.replication.MembershipOrder;
 import io.metastore.server.internal.replication.cluster.ChangeRule;
 import io.metastore.storage.cluster.Member;
@@ -206,15 +205,7 @@ final class SimulatedRaft {
     // Membership changes
 
     long admit(SimulatedPod leader, Member joiner) {
-        JoinRule.Decision decision = new JoinRule(
-                        true,
-                        false,
-                        true,
-                        member -> false,
-                        this::waitsAtItsUrl,
-                        1,
-                        id -> reaches(leader, id),
-                        id -> true)
+        JoinRule.Decision decision = new JoinRule(true, true, false, 1, id -> reaches(leader, id), id -> true)
                 .decide(leader.volume.log.members(), joiner);
         if (decision instanceof JoinRule.Reuse reuse) {
             return reuse.id();
@@ -226,14 +217,6 @@ final class SimulatedRaft {
         }
         boolean full = leader.volume.log.members().stream().anyMatch(Member::learner);
         return world.fault == PlantedFault.DEAD_LEARNER_KEEPS_ITS_PLACE && full ? 0 : add(leader, joiner.peerUrls());
-    }
-
-    private boolean waitsAtItsUrl(Member joiner) {
-        return PeerUrls.of(joiner).stream()
-                .map(world.network::resolve)
-                .anyMatch(pod -> pod != null
-                        && !pod.runs()
-                        && JoinRule.isWaiting(joiner, pod.process.starting.describe(world.now)));
     }
 
     long add(SimulatedPod leader, List<String> urls) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.rpc.MemberListRequest;
+import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -15,6 +16,7 @@ import io.metastore.server.internal.features.backup.SnapshotCommand;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.tls.PeerClientTls;
+import io.metastore.server.internal.net.tls.SecretTls;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
@@ -41,6 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class VolumeScenario {
     static final Map<Flag, String> FORCE = Map.of(Flag.FORCE_NEW_CLUSTER, "true");
 
+    static final PeerSecrets SECRET = PeerSecrets.parse("s".repeat(32));
+
     @TempDir
     Path directory;
 
@@ -50,6 +54,9 @@ abstract class VolumeScenario {
     private final List<MetaStoreServer> servers = new ArrayList<>();
     private final List<LocalMember> clients = new ArrayList<>();
     List<Node> initial = List.of(a, b, c);
+
+    /** The peer secret of the next starts and polls, or null. A start with {@code auto} sets one. */
+    PeerSecrets secret;
 
     final class Node {
         final String name;
@@ -119,6 +126,12 @@ abstract class VolumeScenario {
                     .option(Flag.INITIAL_CLUSTER_STATE, state);
             flags.forEach(builder::option);
             server = builder.build();
+            if (secret == null && state.equals("auto")) {
+                secret = SECRET;
+            }
+            if (secret != null) {
+                new MemberControl(server).setPeerSecrets(secret);
+            }
             servers.add(server);
             started = server.startAsync();
             return this;
@@ -190,7 +203,9 @@ abstract class VolumeScenario {
             return Eventually.answer(
                     LocalCluster.BOUND,
                     () -> PeerDiscovery.askAll(
-                                    new PeerDialer(PeerClientTls.load(TlsConfig.NONE), null),
+                                    new PeerDialer(
+                                            PeerClientTls.load(TlsConfig.NONE),
+                                            secret == null ? null : SecretTls.of(secret)),
                                     List.of(URI.create(peerUrl)),
                                     request,
                                     LocalCluster.BOUND,

@@ -37,8 +37,9 @@ class SelfHealingIT {
     private static final boolean FULL = Boolean.getBoolean("healing.full");
     private static final Pattern ARGUMENT = Pattern.compile("(?m)^ +- [\"']?(--[^\"'\\s]+)");
 
-    /** The test has its own names, directories and addresses. */
-    private static final Pattern OWN = Pattern.compile("--(name|data-dir|initial-cluster|[a-z-]+-urls)=.*");
+    /** The test has its own names, directories and addresses, and certificates instead of the secret. */
+    private static final Pattern OWN =
+            Pattern.compile("--(name|data-dir|peer-secret-file|initial-cluster|[a-z-]+-urls)=.*");
 
     @Test
     void survivesLostVolumesAndGrows(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {

@@ -50,7 +50,7 @@ class VolumeMistakesIT {
 
     private final MistakeRun run = new MistakeRun("volumes");
     private final Random random = run.random();
-    private final Program program =
+    private Program program =
             Binaries.metastore().withAssertions().withFlags("--memory-budget=256MiB", "--snapshot-count=10");
 
     /** The acknowledged keys of the history that the operator keeps. */
@@ -67,6 +67,7 @@ class VolumeMistakesIT {
     @Test
     void clusterSurvivesLostAndOldVolumes() throws Exception {
         System.out.println("in " + directory);
+        program = program.withPeerSecret(directory);
         try (ProcessCluster cluster = new ProcessCluster(program, directory, 3)) {
             members = cluster.members();
             members.forEach(member -> member.inState("auto"));

@@ -9,7 +9,7 @@ final class ByHand {
     /** The steps of docs/operations/enable-peer-tls.md. */
     static void enablePeerTlsInTwoRounds(Operator operator) {
         List<Host> all = operator.hosts(3);
-        operator.bootstrap(all, operator.automaticState());
+        operator.bootstrap(all, "new");
 
         for (Host host : all) {
             operator.restart(host.addFlags(operator.certificateFlags()));

@@ -99,11 +99,6 @@ final class Operator implements AutoCloseable {
         return certificateFlags;
     }
 
-    /** Returns {@code auto} for MetaStore, and {@code new} for etcd, which has no such state. */
-    String automaticState() {
-        return server.isMetaStore() ? "auto" : "new";
-    }
-
     static String initialCluster(List<Host> members) {
         return members.stream().map(host -> host.name() + "=" + host.peerUrl()).collect(Collectors.joining(","));
     }

@@ -6,6 +6,8 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.auth.SimpleTokens;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.StartMarks;
+import io.metastore.server.internal.features.backup.Origin;
+import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.server.internal.member.Bootstrap;
 import io.metastore.server.internal.member.MemberAttributesPublisher;
 import io.metastore.server.internal.member.TimelineDriver;
@@ -15,6 +17,7 @@ import io.metastore.storage.state.Command;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -98,15 +101,26 @@ final class CaughtUp {
     }
 
     /** Commits the initial members of a new cluster, and then this member's attributes and profile. */
-    private void enterMemberList() throws StartException, IOException, ExecutionException, InterruptedException {
+    private void enterMemberList() throws StartException, IOException, InterruptedException {
         Identified identified = prepared.identified();
         TimelineDriver history = identified.history();
         publisher().bootstrap(identified.cluster().effective().founders(), history.foundingCommands());
-        List<Command> restored = RestoredStart.commands(prepared.opened().data(), replica);
+        List<Command> restored = revisionSkip();
         List<Command> profile = new ArrayList<>(prepared.levels().admit());
         profile.addAll(history.foundingCommands()); // after the profile, which sets the level that they need
         profile.addAll(restored); // not before the history, which names the restored revision
         publish(context.config().advertiseClientUrls(), profile);
+    }
+
+    /** Returns no commands unless the member was restored, and no member has served since. */
+    private List<Command> revisionSkip() throws IOException {
+        // Every member commits the cluster version before it serves.
+        if (!replica.state().members().clusterVersion().isEmpty()) {
+            return List.of();
+        }
+        return Marker.read(Origin.fileIn(prepared.opened().data().directory().resolve("member")))
+                .map(origin -> Origin.skipOf(origin, Instant.now()))
+                .orElse(List.of());
     }
 
     /**

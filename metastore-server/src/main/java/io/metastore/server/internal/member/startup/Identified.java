@@ -87,7 +87,7 @@ final class Identified {
             locked.listeners().clients().listen();
         }
         RunningDriver exits = watchExits(locked, cluster, state);
-        JoinRequests joins = new JoinRequests(context.config(), locked.dialer());
+        JoinRequests joins = new JoinRequests(context.config());
         PeerNetwork network = listenToPeers(locked, cluster, state, exits, joins);
         PeerHashes hashes = new PeerHashes(
                 state,

@@ -15,7 +15,6 @@ import io.metastore.server.internal.base.memory.MemoryUse;
 import io.metastore.server.internal.member.ClusterPeers;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.LevelKeeper;
-import io.metastore.server.internal.replication.cluster.PeerStatus;
 import io.metastore.server.internal.services.grpc.auth.AuthSizeLimit;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
@@ -39,7 +38,6 @@ final class LevelServices {
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
     private static final Duration CAPACITY_INTERVAL = Duration.ofSeconds(1);
 
-    private final Replica replica;
     private final StateMachine state;
     private final LevelKeeper keeper;
     private final CapacityCheck capacity;
@@ -50,7 +48,6 @@ final class LevelServices {
 
     LevelServices(ServerConfig config, DataDirectory data, KvEngine engine, Replica replica) throws StartException {
         Capacity own = capacityOf(config);
-        this.replica = replica;
         state = replica.state();
         keeper =
                 new LevelKeeper(state, replica.memberId(), FeatureLevel.supported(), own, new LevelHost(data, replica));
@@ -97,13 +94,9 @@ final class LevelServices {
     /**
      * Returns the commands that publish the profile of a member that has caught up.
      *
-     * @throws StartException if the member is too small, too old or too new for the cluster
+     * @throws StartException if the member is too small or too old for the cluster
      */
-    List<Command> admit() throws StartException, ExecutionException, InterruptedException {
-        PeerStatus.requireSupportedPeers(
-                state.members().levels(),
-                replica.memberId(),
-                (peer, timeout) -> PeerStatus.request(replica.peers(), peer, timeout));
+    List<Command> admit() throws StartException {
         Optional<String> shortage = capacity.shortage();
         if (shortage.isPresent()) {
             throw new StartException(shortage.get());

@@ -3,6 +3,7 @@ package io.metastore.server.internal.member.startup;
 import io.metastore.raft.RaftStartException;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
+import io.metastore.server.internal.member.SecretKeeper;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 
@@ -23,6 +24,7 @@ final class MemberStarter {
     /** Starts the member and returns when it serves clients. */
     RunningMember build()
             throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
+        SecretKeeper.requireProofForAuto(context.config(), context.host().peerSecrets());
         Locked locked = Locked.lockDirectory(context);
         Opened opened = Opened.openStorage(locked);
         Identified identified = Identified.storeIdentity(opened);

@@ -35,7 +35,7 @@ public interface ClusterView {
     /**
      * Responds to a server that has no member ID yet. Must not block.
      *
-     * @param verified whether the caller has presented a trusted certificate
+     * @param verified whether the caller has shown the peer secret or a trusted certificate
      */
     default CompletableFuture<MembersResponse> answer(MembersRequest request, boolean verified) {
         return CompletableFuture.completedFuture(members());
@@ -68,6 +68,9 @@ public interface ClusterView {
     default boolean acceptsPeers(PeerHeaders caller) {
         return true;
     }
+
+    /** Reports a caller that shares no peer secret with this server, although one of them has one. */
+    default void refusedCallerForSecret() {}
 
     /**
      * Whether a member is known to have served, so that the cluster relies on its data. Sent to it in the handshake.

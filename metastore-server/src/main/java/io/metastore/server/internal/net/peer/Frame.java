@@ -34,7 +34,7 @@ record Frame(byte type, long id, String method, byte[] body) {
     /** A bit in the ID of a HELLO: the dialer offers header checksums, or the listener accepts them. */
     static final long CHECKED_HEADERS = 1;
 
-    /** A bit in the ID of the listener's HELLO, which release 29b517be lacks: it takes part in the {@link KeyExchange}. */
+    /** A bit in the ID of the listener's HELLO: it takes part in the {@link KeyExchange}. A dialer requires it. */
     static final long CHECKS_KEY = 2;
 
     /** A bit in the ID of the dialer's first frame. A listener that has a peer secret too refuses plaintext, and the dialer uses TLS. */

@@ -12,6 +12,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ConnectTimeoutException;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -33,9 +34,9 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
             "the peer URL does not serve the peer protocol; it may belong to an HTTP/1.1 proxy or to etcd."
                     + " A proxy between members must forward TCP or HTTP/2 (gRPC)");
 
-    private static final Status NO_SECRET = Status.UNAVAILABLE.withDescription(
-            "the peer has closed the connection during the TLS handshake; it is stopping, or has no peer secret."
-                    + " Restart the members that lack it with the secret; in Kubernetes, delete their pods one at a time");
+    static final Status NO_SECRET = Status.UNAVAILABLE.withDescription(
+            "the peer does not complete the TLS handshake; it is stopping, has no peer secret, or is behind a proxy that does not"
+                    + " forward TCP. Restart the members that lack the secret with it, one at a time, and keep their data");
 
     private final PeerLoop loop;
     private final int maxMessageBytes;
@@ -127,8 +128,12 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
             case Frame.RESPONSE -> events.answered(frame.id(), frame.body());
             case Frame.FAILURE -> events.failed(frame.id(), PeerException.of(PeerFailure.parseFrom(frame.body())));
             case Frame.HELLO -> {
-                writer().negotiate(frame);
-                events.opened((frame.id() & Frame.CHECKS_KEY) != 0);
+                if ((frame.id() & Frame.CHECKS_KEY) == 0) {
+                    end(Handshake.OLD_BUILD, false);
+                } else {
+                    writer().negotiate(frame);
+                    events.opened();
+                }
             }
             case Frame.PROGRESS -> {}
             case Frame.CLOSE ->
@@ -171,8 +176,8 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
                 && !(cause instanceof SSLException
                         || cause instanceof UnknownHostException
                         || cause instanceof ConnectTimeoutException);
-        boolean closedInHandshake = usesSecret && refused && channel != null;
-        end(closedInHandshake ? NO_SECRET : Status.UNAVAILABLE.withCause(cause), refused);
+        boolean servesNoTls = (refused && channel != null) || cause instanceof NotSslRecordException;
+        end(usesSecret && servesNoTls ? NO_SECRET : Status.UNAVAILABLE.withCause(cause), refused);
     }
 
     private void end(Status status, boolean refused) {

@@ -78,8 +78,10 @@ final class GrpcStream extends ClientCall.Listener<PeerAnswer> implements PeerSt
 
     @Override
     public void onHeaders(Metadata headers) {
-        boolean checksKey = headers.containsKey(PeerHeaders.KEY_PROOF);
-        loop.execute(() -> events.opened(checksKey));
+        loop.execute(
+                headers.containsKey(PeerHeaders.KEY_PROOF)
+                        ? events::opened
+                        : () -> events.closed(Handshake.OLD_BUILD, false));
     }
 
     @Override

@@ -20,11 +20,9 @@ public class Handshake {
 
     static final String CLUSTER_MISMATCH = "cluster ID mismatch";
 
-    /** Ends each message about a peer that no member can run beside. */
-    public static final String OLD_BUILD =
-            "a build older than 29b517be; stop all members, upgrade them, and start them again";
-
-    static final String OLD_CALLER = "the caller runs " + OLD_BUILD;
+    /** For a peer that neither proves nor checks the cluster key, with or without TLS. */
+    static final Status OLD_BUILD = Status.FAILED_PRECONDITION.withDescription(
+            "one of the two members runs a build older than 7962b72e; stop all members, upgrade them, and start them again");
 
     static final Status NO_MEMBER = Status.UNAVAILABLE.withDescription(
             "the caller is no member of this cluster; add it with etcdctl member add");
@@ -35,9 +33,6 @@ public class Handshake {
     static final Status NO_KEY = Status.UNAVAILABLE.withDescription(
             "the caller has not proved the cluster key yet. Two members exchange it once each"
                     + " reaches the other at its listed peer URL; otherwise copy the file member/cluster-key to the caller, and restart it");
-
-    static final Status NO_PROOF = Status.UNAVAILABLE.withDescription(
-            "the caller sends no cluster key; this member accepts that only once it has reached release 29b517be at the caller's peer URL");
 
     static final Status NEEDS_SECRET = Status.UNAUTHENTICATED.withDescription(
             "the cluster has a peer secret, and the caller has none; give it the same --peer-secret-file");
@@ -152,11 +147,6 @@ public class Handshake {
         }
         if (caller.toHasServed() && !cluster.remembersServing(caller.from())) {
             return mismatch("member %x does not know that it has served: its data may be gone", self);
-        }
-        // Every supported release names the URL. An absent history says nothing about the build: data below
-        // feature level 4 has none.
-        if (caller.toUrl() == null) {
-            return Status.FAILED_PRECONDITION.withDescription(OLD_CALLER);
         }
         // This comes last, so that the reports above still arrive.
         if (isStranger(caller.from())) {

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens channels to peers: TLS for https URLs, otherwise plaintext or the TLS of a peer secret. Each channel uses the
+ * Opens channels to peers: with the TLS of the peer secret if there is one, and otherwise with TLS for https URLs. Each channel uses the
  * certificates current at its creation.
  */
 public final class PeerDialer {
@@ -51,21 +51,26 @@ public final class PeerDialer {
         return secret != null && secret.isRequired();
     }
 
-    /** The first choice for a connection. */
+    /** Ends the use of plaintext, if this member has a peer secret. */
+    public void requireSecret() {
+        if (secret != null) {
+            secret.setRequired(true);
+        }
+    }
+
+    /** The first choice for a connection. A proxy that detects the protocol would keep a plaintext one on gRPC. */
     Protocol protocol() {
-        return requiresSecret() ? Protocol.SECRET : Protocol.FRAMED;
+        return secret == null ? Protocol.FRAMED : Protocol.SECRET;
     }
 
     /** The protocol that a peer has asked for by closing a connection; null if there is none to try. */
     @Nullable
     Protocol fallback(Protocol tried, Status closed) {
-        if (tried != Protocol.FRAMED) {
-            return null;
-        }
-        if (closed.equals(FramedStream.NEEDS_GRPC)) {
-            return Protocol.GRPC;
-        }
-        return secret != null && closed.getCode() == Handshake.NEEDS_SECRET.getCode() ? Protocol.SECRET : null;
+        return switch (tried) {
+            case SECRET -> closed.equals(FramedStream.NO_SECRET) && !requiresSecret() ? Protocol.FRAMED : null;
+            case FRAMED -> closed.equals(FramedStream.NEEDS_GRPC) ? Protocol.GRPC : null;
+            case GRPC -> null;
+        };
     }
 
     /** The bits for the ID of a connection's first frame. */

@@ -9,6 +9,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.peer.PeerGrpc;
 import io.metastore.server.config.value.HostPort;
 import io.metastore.server.internal.net.peer.PeerDialer.Protocol;
+import io.metastore.server.internal.net.tls.SecretTls;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -57,6 +58,14 @@ public final class PeerDiscovery {
 
     private static final int MAX_CONCURRENT_QUERIES = 8;
 
+    /**
+     * A query without a response.
+     *
+     * @param message for the log, with the URL
+     * @param lacksSecret whether the server has a peer secret that this one lacks
+     */
+    public record Failure(URI url, String message, boolean lacksSecret) {}
+
     private PeerDiscovery() {}
 
     /**
@@ -70,7 +79,7 @@ public final class PeerDiscovery {
      * Like {@link #askAny}, but skips stale responses: a peer can lag behind the one that acknowledged a change.
      *
      * @param retryTimeout how long to retry while all responses are stale
-     * @param failures receives the reason for each failed query
+     * @param failures receives each failed query
      * @return the first current response, otherwise the last stale one
      */
     public static Optional<MembersResponse> askUntil(
@@ -78,7 +87,7 @@ public final class PeerDiscovery {
             List<URI> urls,
             Predicate<MembersResponse> upToDate,
             Duration retryTimeout,
-            Consumer<String> failures)
+            Consumer<Failure> failures)
             throws InterruptedException {
         long giveUp = System.nanoTime() + retryTimeout.toNanos();
         while (true) {
@@ -105,7 +114,7 @@ public final class PeerDiscovery {
             Collection<URI> urls,
             MembersRequest request,
             Duration timeout,
-            Consumer<String> failures)
+            Consumer<Failure> failures)
             throws InterruptedException {
         return concurrently(List.copyOf(urls), url -> query(dialer, url, request, timeout, failures));
     }
@@ -129,8 +138,8 @@ public final class PeerDiscovery {
             var _ = response.body.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException refused) {
             LOG.debug("greeted a waiting server url={}", url, refused);
-            if (dialer.fallback(protocol, Status.fromThrowable(refused)) == Protocol.SECRET) {
-                greet(dialer, url, Protocol.SECRET, headers, timeout);
+            if (dialer.fallback(protocol, Status.fromThrowable(refused)) == Protocol.FRAMED) {
+                greet(dialer, url, Protocol.FRAMED, headers, timeout);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -183,7 +192,7 @@ public final class PeerDiscovery {
             List<URI> urls,
             Predicate<MembersResponse> wanted,
             Duration timeout,
-            Consumer<String> failures) {
+            Consumer<Failure> failures) {
         Optional<MembersResponse> last = Optional.empty();
         for (URI url : urls) {
             Optional<MembersResponse> answer = query(
@@ -198,7 +207,7 @@ public final class PeerDiscovery {
     }
 
     private static Optional<MembersResponse> query(
-            PeerDialer dialer, URI url, MembersRequest request, Duration timeout, Consumer<String> failures) {
+            PeerDialer dialer, URI url, MembersRequest request, Duration timeout, Consumer<Failure> failures) {
         try {
             return Optional.of(fetch(
                     dialer,
@@ -209,7 +218,10 @@ public final class PeerDiscovery {
                     "https".equals(url.getScheme()) ? TLS_ATTEMPTS : 1));
         } catch (StatusRuntimeException | ExecutionException | TimeoutException | IOException failure) {
             LOG.debug("cannot fetch the member list url={}", url, failure);
-            failures.accept(describe(url, failure));
+            Status status = Status.fromThrowable(failure);
+            boolean lacksSecret = status.getCode() == Handshake.NEEDS_SECRET.getCode()
+                    || PeerStateLog.causeOf(status).contains(SecretTls.OTHER_SECRET);
+            failures.accept(new Failure(url, describe(url, failure), lacksSecret));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -280,7 +292,7 @@ public final class PeerDiscovery {
         private final CompletableFuture<byte[]> body = new CompletableFuture<>();
 
         @Override
-        public void opened(boolean checksKey) {}
+        public void opened() {}
 
         @Override
         public void progressed() {}

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param toHasServed whether the caller knows that the recipient has served before
  * @param history the caller's; null below feature level 4
  * @param appliedIndex the last log entry that the caller's member list includes
- * @param toUrl the URL that the caller has dialed. {@link Handshake} refuses a caller that names none
+ * @param toUrl the URL that the caller has dialed; null from an old build
  * @param toUrlListedAt the log index as of which the caller's stored peer URLs have that one for the recipient; 0 if they do not
- * @param proof null before {@link KeyExchange#sign}, and from release 29b517be
+ * @param proof null before {@link KeyExchange#sign}, and from an old build
  */
 public record PeerHeaders(
         long clusterId,

@@ -26,9 +26,6 @@ final class PeerLink implements AutoCloseable {
     private static final long FIRST_PAUSE_NANOS = SECOND / 20;
     private static final long MAX_PAUSE_NANOS = SECOND / 2;
 
-    /** Longer than the pause between a peer's calls, each of which can renew it. */
-    private static final long SUSPEND_NANOS = 5 * SECOND;
-
     private static final long MIN_CONNECT_NANOS = 3 * SECOND;
     private static final long MIN_SILENCE_NANOS = 2 * SECOND;
     /** The silence timeout doubles when a connection younger than this exceeds it, which prevents reconnect storms. */
@@ -77,7 +74,6 @@ final class PeerLink implements AutoCloseable {
 
     private volatile boolean up;
     private volatile boolean refused;
-    private volatile boolean keyless;
 
     // Guarded by this.
     private final PeerStateLog log;
@@ -87,7 +83,6 @@ final class PeerLink implements AutoCloseable {
     private int doublings;
     private int connectDoublings;
     private long tryAtNanos = System.nanoTime();
-    private long suspendedUntilNanos = System.nanoTime();
     private long sinceNanos = System.nanoTime();
 
     PeerLink(long member, Owner owner, PeerLoop loop, Duration electionTimeout, PeerTraffic traffic) {
@@ -106,11 +101,6 @@ final class PeerLink implements AutoCloseable {
     /** Whether the peer's address refused the latest attempt. */
     boolean isRefused() {
         return refused;
-    }
-
-    /** Whether the connected server runs release 29b517be, which has no cluster key. */
-    boolean isKeyless() {
-        return keyless;
     }
 
     /** Whether the link is up, inside the TLS of the peer secret. */
@@ -224,7 +214,7 @@ final class PeerLink implements AutoCloseable {
     /** Runs on the event loop, so that a connection gets no event before it is listed. */
     private synchronized void connectIfDue() {
         long now = System.nanoTime();
-        if (closed || !connections.isEmpty() || now - tryAtNanos < 0 || now - suspendedUntilNanos < 0) {
+        if (closed || !connections.isEmpty() || now - tryAtNanos < 0) {
             return;
         }
         List<URI> urls = owner.addressesOf(member);
@@ -238,21 +228,6 @@ final class PeerLink implements AutoCloseable {
     /** Closes unwanted connections; the link reconnects later. */
     synchronized void reset(String reason) {
         end(reason);
-    }
-
-    /**
-     * Closes the connections, and opens none for some seconds or until {@link #resume}. Any caller can ask for this, so it acts
-     * only on a link whose server has shown no cluster key.
-     */
-    synchronized void suspendIfKeyless(String reason) {
-        if (keyless || suspendedUntilNanos - System.nanoTime() > 0) {
-            end(reason);
-            suspendedUntilNanos = System.nanoTime() + SUSPEND_NANOS;
-        }
-    }
-
-    synchronized void resume() {
-        suspendedUntilNanos = System.nanoTime();
     }
 
     @Override
@@ -280,7 +255,6 @@ final class PeerLink implements AutoCloseable {
                 : Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS * Math.max(1, attempts));
         up = false;
         refused = false;
-        keyless = false;
         hasFailed = true;
         connections = List.of();
         notifyAll();
@@ -293,13 +267,12 @@ final class PeerLink implements AutoCloseable {
         loop.schedule(this::connectIfDue, pause);
     }
 
-    private synchronized void accepted(Connection connection, boolean checksKey) {
+    private synchronized void accepted(Connection connection) {
         if (up || !connections.contains(connection)) {
             return;
         }
         sinceNanos = System.nanoTime();
         refused = false;
-        keyless = !checksKey;
         if (connections.size() == 1) {
             connections = List.of(connection, new Connection(connection.url, connection.protocol));
             return;
@@ -349,8 +322,8 @@ final class PeerLink implements AutoCloseable {
         }
 
         @Override
-        public void opened(boolean checksKey) {
-            accepted(this, checksKey);
+        public void opened() {
+            accepted(this);
         }
 
         @Override

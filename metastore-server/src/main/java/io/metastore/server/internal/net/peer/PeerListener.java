@@ -57,9 +57,6 @@ final class PeerListener implements AutoCloseable {
 
         void connected(PeerHeaders caller);
 
-        /** A caller with this ID runs {@link Handshake#OLD_BUILD}. */
-        void refusedAsOld(long member);
-
         void disconnected(Caller from);
 
         PeerTraffic trafficWith(long member);
@@ -91,8 +88,13 @@ final class PeerListener implements AutoCloseable {
             PeerDialer dialer,
             Target target) {
         this.dialer = dialer;
+        boolean hasSecret = dialer.secret() != null;
         this.rejected = new RejectedConnections(
-                "peer", dialer.secret() == null ? TrustRemedy::forInbound : TrustRemedy::forInboundWithSecret);
+                "peer", hasSecret ? TrustRemedy::forInboundWithSecret : TrustRemedy::forInbound, cause -> {
+                    if (TrustRemedy.isAboutSecret(cause, hasSecret)) {
+                        cluster.refusedCallerForSecret();
+                    }
+                });
         this.handshake = handshake;
         this.maxUnansweredBytes = maxUnansweredBytes;
         this.cluster = cluster;
@@ -112,7 +114,7 @@ final class PeerListener implements AutoCloseable {
         try {
             for (Listener listener : listeners) {
                 ProtocolDetector.Offer offer = new ProtocolDetector.Offer(
-                        listener.plain(), listener.tls() ? tls : dialer.secret(), members, rejected);
+                        listener.plain(), listener.tls() && tls != null ? tls : dialer.secret(), members, rejected);
                 PeerNegotiation negotiation = new PeerNegotiation(offer, members, (channel, verified, timeout) -> {
                     framed.add(channel);
                     return new FramedInbound(channel, verified, this, loop, maxMessageBytes, timeout);
@@ -179,9 +181,6 @@ final class PeerListener implements AutoCloseable {
         }
         if (headers == null || refusal != null) {
             logRefusal(headers, refusal == null ? Status.INTERNAL : refusal);
-            if (headers != null && refusal != null && Handshake.OLD_CALLER.equals(refusal.getDescription())) {
-                target.refusedAsOld(headers.from());
-            }
             wire.close(refusal == null ? Status.INTERNAL : refusal);
             return null;
         }

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,6 +32,9 @@ import org.slf4j.LoggerFactory;
 public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerNetwork.class);
 
+    /** Longer than a peer's connect timeout plus its retry delay. */
+    private static final long ONE_WAY_TICKS = Duration.ofSeconds(5).dividedBy(Liveness.TICK);
+
     /** Handles the requests of one method. */
     public interface Handler {
 
@@ -43,7 +47,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
      *
      * @param advertised the advertised peer URLs
      * @param listen the URLs to listen on
-     * @param tls for TLS listeners; null if there are none
+     * @param tls for TLS listeners; null if there are none, or the peer secret provides it
      * @param dialer opens channels to peers
      * @param keys authenticates the callers that TLS does not
      * @param maxMessageBytes the inbound message size limit
@@ -76,6 +80,9 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
     private final Map<String, Handler> handlers = new ConcurrentHashMap<>();
     private final Map<Long, PeerTraffic> traffic = new ConcurrentHashMap<>();
+    /** For how long each peer has been {@link #isOneWay one-way}. Confined to the shared loop. */
+    private final Map<Long, Long> oneWayTicks = new HashMap<>();
+
     private final LinkOwner owner = new LinkOwner();
     private volatile @Nullable Service raft;
     private final AtomicBoolean ticking = new AtomicBoolean();
@@ -128,8 +135,24 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         try {
             links.values().forEach(PeerLink::requestTick);
             listener.tick();
+            warnOfOneWayPeers();
         } catch (RuntimeException failure) {
             LOG.error("peer connection maintenance failed", failure);
+        }
+    }
+
+    /** Each direction has its own connection, so no other error here shows a closed peer port. */
+    private void warnOfOneWayPeers() {
+        oneWayTicks.keySet().removeIf(member -> !isOneWay(member));
+        for (long member : links.keySet()) {
+            if (isOneWay(member) && oneWayTicks.merge(member, 1L, Long::sum) == ONE_WAY_TICKS) {
+                LOG.warn(
+                        "a peer that this member reaches cannot connect to this member; check firewalls, DNS and the listed"
+                                + " peer URL member={} name={} own-urls={}",
+                        Long.toHexString(member),
+                        cluster.nameOf(member),
+                        settings.advertised());
+            }
         }
     }
 
@@ -455,9 +478,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         public @Nullable Status authenticate(PeerHeaders caller, boolean verified) {
             long member = caller.from();
             if (caller.proof() == null) {
-                // A stranger can omit the proof too, so the server that this member has dialed must lack it as well.
-                PeerLink link = links.get(member);
-                return verified || (link != null && link.isKeyless()) ? null : Handshake.NO_PROOF;
+                return Handshake.OLD_BUILD;
             }
             boolean listed = !addresses.listed(member).isEmpty();
             return switch (settings.keys().check(caller, listed, verified)) {
@@ -479,21 +500,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         @Override
         public void connected(PeerHeaders caller) {
             called = true;
-            PeerLink link = links.get(caller.from());
-            if (link != null) {
-                link.resume();
-            }
             addresses.announced(caller.from(), caller.fromUrls());
             connectNow(caller.from());
-        }
-
-        /** An old build accepts this member's calls, and would follow its log. A connected member is not the caller. */
-        @Override
-        public void refusedAsOld(long member) {
-            PeerLink link = links.get(member);
-            if (link != null && !listener.hasStreamOf(member)) {
-                link.suspendIfKeyless("the peer runs " + Handshake.OLD_BUILD);
-            }
         }
 
         @Override

@@ -8,8 +8,8 @@ interface PeerStream {
 
     /** Receives a stream's events on the event loop, never from within a call to the stream. */
     interface Events {
-        /** The peer accepted the handshake. {@code checksKey} is false if it runs release 29b517be. */
-        void opened(boolean checksKey);
+        /** The peer accepted the handshake. */
+        void opened();
 
         /** Bytes arrived, possibly only part of a message. */
         void progressed();

@@ -23,6 +23,14 @@ final class TrustRemedy {
                 : cause;
     }
 
+    /** Whether an inbound connection has failed because only one side has a peer secret, or each has another. */
+    static boolean isAboutSecret(String cause, boolean hasSecret) {
+        return hasSecret
+                ? cause.equals(Handshake.NEEDS_SECRET.getDescription())
+                        || UNTRUSTED_ALERT.matcher(cause).find()
+                : cause.equals(ProtocolDetector.NO_TLS);
+    }
+
     /** Like {@link #forInbound}, on a member with a peer secret. */
     static String forInboundWithSecret(String cause) {
         return UNTRUSTED_ALERT.matcher(cause).find()

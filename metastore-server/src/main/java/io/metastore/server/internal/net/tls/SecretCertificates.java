@@ -50,7 +50,7 @@ final class SecretCertificates extends X509ExtendedTrustManager {
     static X509Certificate issue(KeyPair pair, PeerSecrets secrets) throws GeneralSecurityException {
         X500Name name = new X500Name(secrets.tagsOf(pair.getPublic()).stream()
                 .map(tag -> "OU=" + tag)
-                .collect(Collectors.joining(",")));
+                .collect(Collectors.joining(",", "", secrets.values().isEmpty() ? "OU=none" : "")));
         try {
             return new JcaX509CertificateConverter()
                     .getCertificate(new JcaX509v3CertificateBuilder(
@@ -77,7 +77,7 @@ final class SecretCertificates extends X509ExtendedTrustManager {
             throw new CertificateException(
                     tags.isEmpty()
                             ? "the peer has a certificate from a file, and this member a peer secret; use the same on all members"
-                            : "the peer has another peer secret; give all members the same one");
+                            : SecretTls.OTHER_SECRET);
         }
         return proven;
     }

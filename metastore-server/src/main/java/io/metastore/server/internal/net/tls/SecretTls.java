@@ -2,6 +2,7 @@ package io.metastore.server.internal.net.tls;
 
 import io.metastore.internal.tls.CredentialFiles;
 import io.metastore.internal.tls.PeerSecrets;
+import io.metastore.internal.tls.PresentedChain;
 import io.metastore.internal.tls.TextFiles;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -19,12 +20,15 @@ import java.security.KeyPair;
 import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +45,8 @@ import org.slf4j.LoggerFactory;
 public final class SecretTls implements InboundTls {
     private static final Logger LOG = LoggerFactory.getLogger(SecretTls.class);
 
+    public static final String OTHER_SECRET = "the peer has another peer secret; give all members the same one";
+
     private record Loaded(PeerSecrets secrets, SslContext server, SslContext client) {}
 
     private record Peer(PublicKey key, Set<String> proven) {}
@@ -55,7 +61,7 @@ public final class SecretTls implements InboundTls {
     private volatile boolean required;
 
     /** Guarded by this. */
-    private String loggedFailure = "";
+    private List<String> loggedProblems = List.of();
 
     private SecretTls(PeerSecrets secrets, @Nullable Path file) throws IOException {
         this.file = file;
@@ -65,6 +71,7 @@ public final class SecretTls implements InboundTls {
         } catch (GeneralSecurityException unsupported) {
             throw new IOException("cannot create a certificate for the peer secret: " + unsupported, unsupported);
         }
+        LOG.info("using the peer secrets fingerprints={}", secrets.fingerprints());
     }
 
     /** Uses secrets that never change. */
@@ -78,30 +85,28 @@ public final class SecretTls implements InboundTls {
      * @throws IOException if the file is unusable, with a message for the operator
      */
     public static SecretTls from(Path file) throws IOException {
-        return new SecretTls(read(file), Files.isRegularFile(file) ? file : null);
-    }
-
-    private static PeerSecrets read(Path file) throws IOException {
         try {
-            return PeerSecrets.parse(TextFiles.decode(CredentialFiles.read(file)));
-        } catch (IOException unreadable) {
-            throw new IOException("--peer-secret-file cannot be read: " + unreadable, unreadable);
+            return new SecretTls(PeerSecrets.parse(read(file)), Files.isRegularFile(file) ? file : null);
         } catch (IllegalArgumentException invalid) {
             throw new IOException("--peer-secret-file " + file + ": " + invalid.getMessage(), invalid);
         }
     }
 
+    private static String read(Path file) throws IOException {
+        try {
+            return TextFiles.decode(CredentialFiles.read(file));
+        } catch (IOException unreadable) {
+            throw new IOException("--peer-secret-file cannot be read: " + unreadable, unreadable);
+        }
+    }
+
     private static Loaded load(PeerSecrets secrets, KeyPair pair, SecretCertificates trust)
             throws GeneralSecurityException, SSLException {
-        X509Certificate own = SecretCertificates.issue(pair, secrets);
+        KeyManagerFactory own = PresentedChain.of(pair.getPrivate(), SecretCertificates.issue(pair, secrets));
         return new Loaded(
                 secrets,
-                build(SslContextBuilder.forServer(pair.getPrivate(), own).clientAuth(ClientAuth.REQUIRE), trust),
-                build(
-                        SslContextBuilder.forClient()
-                                .keyManager(pair.getPrivate(), own)
-                                .endpointIdentificationAlgorithm(null),
-                        trust));
+                build(SslContextBuilder.forServer(own).clientAuth(ClientAuth.REQUIRE), trust),
+                build(SslContextBuilder.forClient().keyManager(own).endpointIdentificationAlgorithm(null), trust));
     }
 
     private static SslContext build(SslContextBuilder builder, SecretCertificates trust) throws SSLException {
@@ -124,27 +129,32 @@ public final class SecretTls implements InboundTls {
         required = value;
     }
 
-    /** Reads the file again, and closes the connections that have proved only deleted secrets. An unusable file changes nothing. */
+    /**
+     * Reads the file again, and closes the connections that have proved only deleted secrets. Only its valid lines count. An empty or
+     * unreadable file changes nothing, because it may be in the middle of its replacement.
+     */
     public synchronized void reload() {
         if (file == null) {
             return;
         }
+        List<String> problems = new ArrayList<>();
         try {
-            PeerSecrets secrets = read(file);
-            if (!secrets.equals(secrets())) {
+            String text = read(file);
+            PeerSecrets secrets = PeerSecrets.validIn(text, problems::add);
+            if (!text.isBlank() && !secrets.equals(secrets())) {
                 loaded = load(secrets, pair, certificates);
-                LOG.info(
-                        "the peer secrets have changed file={} count={}",
-                        file,
-                        secrets.values().size());
+                LOG.info("the peer secrets have changed file={} fingerprints={}", file, secrets.fingerprints());
             }
-            loggedFailure = "";
         } catch (IOException | GeneralSecurityException unusable) {
-            if (!loggedFailure.equals(unusable.toString())) {
-                loggedFailure = unusable.toString();
-                LOG.warn("keeping the previous peer secrets error={}", unusable.getMessage());
-            }
+            problems.add(String.valueOf(unusable.getMessage()));
         }
+        if (!problems.isEmpty() && !problems.equals(loggedProblems)) {
+            LOG.warn(
+                    "the peer secret file has errors fingerprints={} errors={}",
+                    secrets().fingerprints(),
+                    problems);
+        }
+        loggedProblems = problems;
         connections.forEach((channel, peer) -> {
             if (Collections.disjoint(peer.proven, secrets().values())) {
                 LOG.warn("closing a connection whose peer secret was deleted remote-addr={}", channel.remoteAddress());

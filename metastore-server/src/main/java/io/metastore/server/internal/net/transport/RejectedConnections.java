@@ -5,6 +5,7 @@ import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SSLSession;
@@ -25,18 +26,20 @@ public final class RejectedConnections {
 
     private final String endpoint;
     private final UnaryOperator<String> explain;
+    private final Consumer<String> observer;
 
     /**
      * Creates the log for the {@code client} or {@code peer} endpoint.
      */
     public RejectedConnections(String endpoint) {
-        this(endpoint, UnaryOperator.identity());
+        this(endpoint, UnaryOperator.identity(), reason -> {});
     }
 
-    /** Creates a log that passes each reason through {@code explain}. */
-    public RejectedConnections(String endpoint, UnaryOperator<String> explain) {
+    /** Creates a log that passes each reason through {@code explain}. The observer also gets those that are not logged. */
+    public RejectedConnections(String endpoint, UnaryOperator<String> explain, Consumer<String> observer) {
         this.endpoint = endpoint;
         this.explain = explain;
+        this.observer = observer;
     }
 
     void rejected(Channel channel, @Nullable SslHandler handler, String reason) {
@@ -49,6 +52,7 @@ public final class RejectedConnections {
     }
 
     private void log(@Nullable SocketAddress caller, @Nullable SslHandler handler, String reason) {
+        observer.accept(reason);
         long now = System.nanoTime();
         long next = nextNanos.get();
         if (now - next < 0 || !nextNanos.compareAndSet(next, now + PAUSE_NANOS)) {

@@ -114,7 +114,7 @@ public final class LevelKeeper {
         return levels().toRecord().getProfilesList().stream().allMatch(profile -> profile.getAcceptedLevel() <= level);
     }
 
-    /** Also ends a hold below the minimum, which stored data can have, and which 29b517be can place. */
+    /** Also ends a hold below the minimum, which stored data can have, and which the previous release can place. */
     private Levels withOwn(int accepted, int directory) {
         Levels levels = levels();
         if (levels.isHeld() && levels.hold().getLevel() < FeatureLevel.MINIMUM) {

@@ -2,10 +2,6 @@ package io.metastore.server.internal.replication.cluster;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.log.LevelRecord;
-import io.metastore.api.log.MemberProfile;
-import io.metastore.internal.concurrent.Completions;
-import io.metastore.server.data.StartException;
-import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.net.peer.PeerMethod;
 import io.metastore.server.internal.net.peer.PeerMethod.Body;
@@ -13,16 +9,12 @@ import io.metastore.server.internal.net.peer.PeerMethod.Codec;
 import io.metastore.server.internal.net.peer.PeerNetwork;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.cluster.FeatureLevel;
-import io.metastore.storage.cluster.Levels;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BiFunction;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
@@ -39,7 +31,7 @@ public final class PeerStatus {
      *
      * @param backupAgeSeconds NaN unless the member writes a continuous backup
      * @param levels the member's copy, which can have a history ID that the caller lacks
-     * @param supportedLevel the highest feature level of its release; builds of level 4 send none
+     * @param supportedLevel the highest feature level of its release
      */
     public record Report(
             long appliedIndex, double backupAgeSeconds, LevelRecord levels, Candidacy candidacy, int supportedLevel) {
@@ -80,7 +72,7 @@ public final class PeerStatus {
                     fields.getDouble(),
                     decodeLevels(fields.position(fields.position() + UNUSED_BYTES)),
                     new Candidacy(fields.getInt(), Duration.ofNanos(fields.getLong()), fields.getInt()),
-                    fields.hasRemaining() ? fields.getInt() : FeatureLevel.HISTORY_IDENTITY);
+                    fields.getInt());
         }
 
         private static LevelRecord decodeLevels(ByteBuffer fields) {
@@ -132,24 +124,6 @@ public final class PeerStatus {
         return STATUS.call(peers, member, Body.NONE, timeout)
                 .thenApply(Optional::of)
                 .exceptionally(failure -> Optional.empty());
-    }
-
-    /**
-     * Refuses a rolling upgrade from a build of level 4, which would stop at the first command that it does not know. After a
-     * full stop the stored profiles are the same, so only the peers can tell. Blocks.
-     */
-    public static void requireSupportedPeers(
-            Levels levels, long self, BiFunction<Long, Duration, CompletableFuture<Optional<Report>>> request)
-            throws StartException, ExecutionException, InterruptedException {
-        List<Long> peers = levels.toRecord().getProfilesList().stream()
-                .filter(peer -> peer.getMemberId() != self && peer.getAcceptedLevel() == FeatureLevel.HISTORY_IDENTITY)
-                .map(MemberProfile::getMemberId)
-                .toList();
-        if (Completions.callAll(peers, peer -> request.apply(peer, TIMEOUT)).get().values().stream()
-                .flatMap(Optional::stream)
-                .anyMatch(report -> report.supportedLevel() < FeatureLevel.MINIMUM)) {
-            throw new StartException("another member runs " + Handshake.OLD_BUILD);
-        }
     }
 
     private Report local() {

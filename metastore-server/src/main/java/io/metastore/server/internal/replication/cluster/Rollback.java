@@ -42,7 +42,7 @@ public final class Rollback {
         this.timeout = timeout;
     }
 
-    /** Parses a downgrade target such as {@code level-5}; empty for any other text. */
+    /** Parses a downgrade target such as {@code level-6}; empty for any other text. */
     public static OptionalInt parse(String target) {
         Matcher matcher = TARGET.matcher(target);
         return matcher.matches() ? OptionalInt.of(Integer.parseInt(matcher.group(1))) : OptionalInt.empty();

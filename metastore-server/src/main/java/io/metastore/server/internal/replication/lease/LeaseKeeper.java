@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
@@ -77,7 +76,6 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     // Owned by the lease thread.
     private @Nullable CompletableFuture<Outcome> revoking;
     private long revokingSinceNanos;
-    private long staleRenewedTerm;
 
     /**
      * Lease timing settings.
@@ -324,7 +322,6 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
             checkpoints.failWaiting();
             return MAX_PAUSE_NANOS;
         }
-        renewStaleCheckpoints(term.getAsLong());
         checkpoints.write(term.getAsLong(), nanoTime.getAsLong());
         if (isRevoking()) {
             return MAX_PAUSE_NANOS; // its completion wakes this thread
@@ -335,15 +332,6 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         }
         proposeEnd(expired, term.getAsLong());
         return isRevoking() ? MAX_PAUSE_NANOS : 0;
-    }
-
-    /** Once per term. If the clearing fails, the leases stay marked for the next leader. */
-    private void renewStaleCheckpoints(long term) {
-        Set<Long> stale = term == staleRenewedTerm ? Set.of() : leases.withStaleCheckpoints();
-        if (!stale.isEmpty()) {
-            staleRenewedTerm = term;
-            stale.forEach(this::renewAsLeader);
-        }
     }
 
     /** Takes as many expired leases as fit in one log entry. */

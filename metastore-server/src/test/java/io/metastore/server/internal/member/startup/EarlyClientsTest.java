@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.internal.tls.PeerSecrets;
+import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
@@ -30,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("member")
 class EarlyClientsTest {
+    private static final PeerSecrets SECRET = PeerSecrets.parse("s".repeat(32));
+
     @TempDir
     Path directory;
 
@@ -80,6 +84,7 @@ class EarlyClientsTest {
                 .option(Flag.INITIAL_ADVERTISE_PEER_URLS, leaderUrl)
                 .option(Flag.MEMBERSHIP_CHECKS, "false")
                 .build()) {
+            new MemberControl(leader).setPeerSecrets(SECRET);
             Eventually.await(Duration.ofSeconds(60), () -> "the client port accepts", () -> connects(clientPort));
 
             leader.start();
@@ -111,7 +116,16 @@ class EarlyClientsTest {
                 Flag.INITIAL_CLUSTER_STATE, state,
                 Flag.INITIAL_CLUSTER, "default=" + url(peerPort) + otherMembers)));
         FutureTask<RunningMember> starting = new FutureTask<>(() -> RunningMember.start(
-                config, new HostHooks((what, cause) -> {}, () -> {}, closing, faults, null, null, null, null)));
+                config,
+                new HostHooks(
+                        (what, cause) -> {},
+                        () -> {},
+                        closing,
+                        faults,
+                        null,
+                        null,
+                        null,
+                        state.equals("auto") ? SECRET : null)));
         new Thread(starting, "start").start();
         return starting;
     }

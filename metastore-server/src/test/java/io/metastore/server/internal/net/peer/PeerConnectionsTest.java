@@ -26,7 +26,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -251,28 +250,7 @@ class PeerConnectionsTest {
         }
     }
 
-    /** The headers are those that 29b517be sends, for data with and without a history ID. */
-    @ParameterizedTest
-    @ValueSource(strings = {"", "\nmetastore-history=committed,a,1,0,0"})
-    void acceptsTheHandshakeOfTheOldestSupportedRelease(String history) throws Exception {
-        String dialed = "\nmetastore-to-url=" + urlOf(calleePort);
-
-        try (ServerSocket released = new ServerSocket(0, 2, InetAddress.getLoopbackAddress())) {
-            callee.setMembers(Map.of(CALLER, List.of(urlOf(released.getLocalPort()))));
-            try (Socket first = acceptWithoutKey(released);
-                    Socket second = acceptWithoutKey(released)) {
-                assertThat(first.getPort()).isNotEqualTo(second.getPort());
-
-                Frame response = greet("\nmetastore-applied-index=5" + dialed + history);
-
-                assertThat(response.enablesCheckedHeaders())
-                        .as(() -> new String(response.body(), US_ASCII))
-                        .isTrue();
-            }
-        }
-    }
-
-    /** Accepts a handshake as 29b517be does. */
+    /** Accepts a handshake as a build without the cluster key does. */
     private static Socket acceptWithoutKey(ServerSocket server) throws IOException {
         Socket socket = server.accept();
         socket.getOutputStream().write(Ints.toByteArray(Preface.ACCEPT));
@@ -284,7 +262,7 @@ class PeerConnectionsTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "\nmetastore-history=committed,a,1,0,0\nmetastore-applied-index=5"})
     void refusesAnOlderBuildAndNamesTheStep(String headers, @TempDir Path directory) throws Exception {
-        String step = "older than 29b517be; stop all members, upgrade them, and start them again";
+        String step = "older than 7962b72e; stop all members, upgrade them, and start them again";
         Path log = directory.resolve("log");
         LogSetup.apply(new LogConfig("info", LogConfig.Format.JSON, List.of(log.toString()), Optional.empty()));
         try {
@@ -300,32 +278,38 @@ class PeerConnectionsTest {
     }
 
     @Test
-    void closesItsOwnLinkToAnOlderBuildUntilThatIsUpgraded() throws Exception {
-        int port = FreePorts.next();
-        ServerSocket oldBuild = new ServerSocket(port, 0, InetAddress.getLoopbackAddress());
-        resources.add(oldBuild);
-        callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
-        for (int connections = 0; connections < 2; connections++) {
-            resources.add(acceptWithoutKey(oldBuild));
+    void closesItsOwnConnectionToAnOlderBuild() throws Exception {
+        try (ServerSocket oldBuild = new ServerSocket(0, 2, InetAddress.getLoopbackAddress())) {
+            callee.setMembers(Map.of(CALLER, List.of(urlOf(oldBuild.getLocalPort()))));
+
+            for (int attempts = 0; attempts < 2; attempts++) {
+                try (Socket connection = acceptWithoutKey(oldBuild)) {
+                    assertThat(connection.getInputStream().readAllBytes()).startsWith(Preface.OFFER);
+                }
+            }
+
+            assertThat(callee.traffic().get(CALLER).disconnects())
+                    .as("it was never up")
+                    .isZero();
         }
-        Eventually.await(TIMEOUT, () -> "a connection", () -> callee.connectedFor(CALLER) != null);
+    }
 
-        var unused = greet("");
-        assertThat(callee.traffic().get(CALLER).disconnects()).isEqualTo(1);
-        callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
-        oldBuild.setSoTimeout(300);
-        assertThatThrownBy(oldBuild::accept, "a change of the member list reconnects")
-                .isInstanceOf(SocketTimeoutException.class);
+    @Test
+    void logSaysThatAPeerCannotConnectToThisMember(@TempDir Path directory) throws Exception {
+        Path log = directory.resolve("log");
+        LogSetup.apply(new LogConfig("info", LogConfig.Format.JSON, List.of(log.toString()), Optional.empty()));
+        try {
+            int port = FreePorts.next();
+            start(CALLER, port).block(Set.of(urlOf(calleePort)));
+            callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
 
-        oldBuild.close();
-        PeerNetwork peer = start(CALLER, port);
-        peer.setMembers(Map.of(CALLEE, List.of(urlOf(calleePort))));
-        Eventually.await(
-                TIMEOUT,
-                () -> "both connections",
-                () -> callee.connectedFor(CALLER) != null && peer.connectedFor(CALLEE) != null);
-        unused = greet(""); // a copy that was not upgraded
-        assertThat(callee.traffic().get(CALLER).disconnects()).isEqualTo(1);
+            Eventually.await(
+                    TIMEOUT.plusSeconds(5),
+                    () -> "the warning",
+                    () -> Files.readString(log).contains("cannot connect to this member"));
+        } finally {
+            TestLogging.restore();
+        }
     }
 
     @Test
@@ -338,19 +322,6 @@ class PeerConnectionsTest {
         var unused = greet("");
 
         assertThat(callee.traffic().get(CALLER).disconnects()).isZero();
-    }
-
-    @Test
-    void callerCannotOmitTheKeyByPosingAsThePreviousRelease() throws Exception {
-        int port = FreePorts.next();
-        var unused = start(CALLER, port);
-        callee.setMembers(Map.of(CALLER, List.of(urlOf(port))));
-        Eventually.await(TIMEOUT, () -> "a connection", () -> callee.connectedFor(CALLER) != null);
-
-        Frame response = greet("\nmetastore-to-url=" + urlOf(calleePort));
-
-        assertThat(response.type()).isEqualTo(Frame.CLOSE);
-        assertThat(new String(response.body(), US_ASCII)).contains("cluster key");
     }
 
     /** Sends the headers of every build and the given ones to the callee, and returns its first frame. */

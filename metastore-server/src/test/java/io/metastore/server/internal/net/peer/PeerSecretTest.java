@@ -14,7 +14,10 @@ import io.metastore.server.internal.net.tls.SecretTls;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs members with peer secrets on loopback ports. Each has a cluster key of its own. */
 @Timeout(60)
@@ -49,7 +54,11 @@ class PeerSecretTest {
         List<String> poll(Node other) throws InterruptedException {
             List<String> failures = new ArrayList<>();
             var unused = PeerDiscovery.askAll(
-                    dialer, List.of(other.url), MembersRequest.getDefaultInstance(), BOUND, failures::add);
+                    dialer,
+                    List.of(other.url),
+                    MembersRequest.getDefaultInstance(),
+                    BOUND,
+                    failure -> failures.add(failure.message()));
             return failures;
         }
     }
@@ -104,7 +113,7 @@ class PeerSecretTest {
         long disconnects = first.network.traffic().get(second.id).disconnects();
 
         first.change(OLD + NEW);
-        second.change("too short");
+        second.change("");
         assertThat(first.poll(second)).isEmpty();
         second.change(NEW + OLD);
         assertThat(second.poll(first)).isEmpty();
@@ -114,6 +123,34 @@ class PeerSecretTest {
         Eventually.await(BOUND, () -> "the end of the old secret", () -> !first.network.isConnected(left.id));
         assertThat(first.network.usesSecret(second.id)).isTrue();
         assertThat(first.network.traffic().get(second.id).disconnects()).isEqualTo(disconnects);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"# %s%s", "#%s%s", "#%s%stoo short", "# %s"})
+    void secretThatIsCommentedOutAdmitsNobody(String format) throws Exception {
+        Node member = start(OLD, true);
+        Node leaked = start(OLD, true);
+        link(member, leaked);
+
+        member.change(format.formatted(OLD, NEW));
+
+        Eventually.await(BOUND, () -> "the end of the old secret", () -> !member.network.isConnected(leaked.id));
+        assertThat(leaked.poll(member)).isNotEmpty();
+        member.change(OLD);
+        assertThat(leaked.poll(member)).isEmpty();
+    }
+
+    @Test
+    void connectionBeginsWithTlsAlthoughPlaintextIsAllowed() throws Exception {
+        try (ServerSocket sidecar = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            start(OLD, false).network.suggest(9, List.of(URI.create("http://127.0.0.1:" + sidecar.getLocalPort())));
+
+            try (Socket connection = sidecar.accept()) {
+                assertThat(connection.getInputStream().read())
+                        .as("TLS record type")
+                        .isEqualTo(22);
+            }
+        }
     }
 
     private static void link(Node one, Node other) throws Exception {

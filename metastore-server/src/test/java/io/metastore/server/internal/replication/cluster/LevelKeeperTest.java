@@ -127,7 +127,7 @@ class LevelKeeperTest {
     }
 
     @Test
-    void rollbackWaitsForEveryMemberAndItsHoldEndsByItself() throws Exception {
+    void rollbackWaitsForEveryMemberAndOnlyTheOperatorEndsItsHold() throws Exception {
         try (LevelSimulation cluster = new LevelSimulation(NEW, NEW, NEW)) {
             assertThat(cluster.node(2).start(OLD)).isFalse();
             cluster.node(0).hold(OLD);
@@ -139,9 +139,15 @@ class LevelKeeperTest {
             cluster.settle();
             assertThat(Rollback.pending(cluster.node(0).levels(), OLD)).isEmpty();
 
-            restartAll(cluster, OLD);
-            restartAll(cluster, NEW);
-            assertThat(cluster.nodes).allMatch(node -> node.levels().level() == NEW);
+            cluster.node(0).start(OLD);
+            cluster.append(new Command.RemoveMember(cluster.node(0).id)); // it has lost its disk
+            cluster.node(0).running = false;
+            cluster.settle();
+            assertThat(cluster.node(1).levels().level()).isEqualTo(OLD);
+
+            cluster.node(1).hold(0);
+            cluster.settle();
+            assertThat(cluster.node(1).levels().level()).isEqualTo(NEW);
         }
     }
 

@@ -141,17 +141,17 @@ class MemberProfilesTest {
         try (LocalCluster cluster = new LocalCluster(directory, 2, LARGE)) {
             LocalMember leader = cluster.awaitLeader();
             LocalMember follower = cluster.awaitFollower();
-            for (String target : List.of("level-4", "level-99")) {
+            for (String target : List.of("level-5", "level-99")) {
                 assertThatThrownBy(() -> downgrade(leader, DowngradeAction.ENABLE, target))
                         .hasMessageContaining("unsupported feature level");
             }
-            downgrade(leader, DowngradeAction.VALIDATE, "level-5");
+            downgrade(leader, DowngradeAction.VALIDATE, "level-6");
             assertThat(leader.get("/metrics")).contains(holdMetric(0));
 
-            downgrade(leader, DowngradeAction.ENABLE, "level-5");
+            downgrade(leader, DowngradeAction.ENABLE, "level-6");
             cluster.stop(follower);
             LocalMember restarted = cluster.join(follower.name());
-            assertThat(restarted.get("/metrics")).contains(holdMetric(5));
+            assertThat(restarted.get("/metrics")).contains(holdMetric(6));
 
             downgrade(restarted, DowngradeAction.CANCEL, "");
             assertThat(restarted.get("/metrics")).contains(holdMetric(0));

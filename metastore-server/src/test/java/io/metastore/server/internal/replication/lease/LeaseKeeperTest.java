@@ -6,14 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
-import io.metastore.api.log.LevelRecord;
-import io.metastore.api.log.MemberProfile;
 import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.internal.replication.lease.LeaseAuthority.LeaseTime;
-import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.lease.Lease;
@@ -602,29 +599,6 @@ class LeaseKeeperTest {
         assertThat(renewals).allMatch(renewal -> renewal.getNow(0L) == 10);
         assertThat(log.state.leases().all()).containsExactlyInAnyOrder(new Lease(1, 10, 0), new Lease(2, 10, 0));
         assertThat(log.proposed).hasSize(2);
-    }
-
-    @Test
-    void leaderClearsTheCheckpointsThatARecoveryBelowLevel6HasKept() {
-        log.submit(
-                new Command.FoundCluster(List.of(new Member(1, "a", List.of("http://a"), List.of("http://b"), false))));
-        log.submit(new Command.MergeLevels(LevelRecord.newBuilder()
-                .addProfiles(MemberProfile.newBuilder().setMemberId(1).setAcceptedLevel(5))
-                .build()));
-        keeper.round();
-        grant(1, 10);
-        advance(Duration.ofSeconds(6));
-        keeper.round();
-        log.submit(new Command.SkipRevisions(0, 900));
-        assertThat(log.state.leases().find(1)).contains(new Lease(1, 10, 4));
-
-        leader.term = OptionalLong.of(3);
-        keeper.round();
-
-        assertThat(log.state.leases().find(1)).contains(new Lease(1, 10, 0));
-        assertThat(log.state.leases().withStaleCheckpoints()).isEmpty();
-        assertThat(queue.remainingNanos(1).orElseThrow())
-                .isGreaterThanOrEqualTo(Duration.ofSeconds(10).toNanos());
     }
 
     @Test

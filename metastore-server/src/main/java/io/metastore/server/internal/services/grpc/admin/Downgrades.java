@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 
 /**
  * Maintenance.Downgrade: validates, enables or cancels a cluster downgrade (etcd: v3_server.go,
- * Downgrade). A target such as {@code level-5} prepares a {@link Rollback} instead.
+ * Downgrade). A target such as {@code level-6} prepares a {@link Rollback} instead.
  */
 public final class Downgrades {
     private final MemberStore members;

@@ -229,6 +229,12 @@ final class FaultRound {
     }
 
     EventLog check(ClusterLoad load, int clusterSize) {
+        return check(
+                load, clusterSize, plan.schedule().stream().anyMatch(step -> step.kind() == FaultKind.OLDER_DIRECTORY));
+    }
+
+    /** @param recovered whether a restore or an older copy has made the cluster skip revisions */
+    EventLog check(ClusterLoad load, int clusterSize, boolean recovered) {
         SharedTimeout recoveryTimeout = new SharedTimeout(plan.recoveryTimeout());
         Convergence convergence =
                 new Convergence(serving.stream().map(load::channel).toList(), clusterSize, recoveryTimeout);
@@ -266,7 +272,6 @@ final class FaultRound {
                 callsByWorkload.values().stream().flatMap(List::stream).toList();
         List<LeaseUse> leases = load.leases();
         Set<Long> expiring = leases.stream().map(LeaseUse::id).collect(Collectors.toSet());
-        boolean recovered = plan.schedule().stream().anyMatch(step -> step.kind() == FaultKind.OLDER_DIRECTORY);
         report.addViolations(RevisionChecker.check(calls, log, expiring, recovered));
         report.addViolations(LeaseChecker.check(leases, log, arrivals(load)));
         report.addChecks("leases checked", leases.size());

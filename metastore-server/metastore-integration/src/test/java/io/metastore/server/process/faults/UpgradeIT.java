@@ -16,9 +16,6 @@ import io.metastore.server.process.StateComparison;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.EventLog;
 import io.metastore.storage.cluster.FeatureLevel;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,6 +53,9 @@ class UpgradeIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
+    /** Whether the cluster has skipped revisions. */
+    private boolean restored;
+
     @Test
     void clusterKeepsItsHistoryAndItsBackup() throws Exception {
         Path backup = directory.resolve("backup");
@@ -70,6 +70,30 @@ class UpgradeIT {
             assertRestores(backup, history, current);
             assertRestores(backup, history, earlier);
             assertEarlierReleaseJoins(cluster);
+        }
+    }
+
+    @Test
+    void plaintextAutoClusterGetsASecretAndRollsBackWithoutAFailedCall() throws Exception {
+        Program upgraded = current.withPeerSecret(directory);
+        Program rolledBack = earlier.withFlags(upgraded.command().getLast());
+        try (ProcessCluster cluster = new ProcessCluster(earlier, directory, 3)) {
+            cluster.members().forEach(member -> member.inState("auto"));
+            cluster.start().members().forEach(UpgradeIT::awaitLinearizableRead);
+            try (SteadyWriter writer = new SteadyWriter(cluster.members())) {
+                // An upgrade that is abandoned halfway returns to plaintext.
+                writer.restart(cluster.member(0), upgraded);
+                writer.restart(cluster.member(0), earlier);
+
+                cluster.members().forEach(member -> writer.restart(member, upgraded));
+                for (ProcessMember member : cluster.members()) {
+                    Eventually.await(
+                            TIMEOUT, member::logTail, () -> member.log().contains("refusing plaintext peers"));
+                }
+
+                cluster.members().forEach(member -> writer.restart(member, rolledBack));
+                writer.assertNoWriteFailedOrIsMissing();
+            }
         }
     }
 
@@ -102,8 +126,7 @@ class UpgradeIT {
 
     @Test
     void restoredClusterRunsWithBothReleases() throws Exception {
-        // The checkers need a history without gaps. The next test has one with a gap.
-        takeOverFromEtcd(cluster -> restore(cluster, "--bump-revision=0"));
+        takeOverFromEtcd(this::restore);
     }
 
     @Test
@@ -113,16 +136,16 @@ class UpgradeIT {
             assertThat(etcdctl(member, "put", "a", "saved", "-w", "fields")).contains("\"Revision\" : 2\n");
             restore(cluster);
             cluster.start();
-            String restored = etcdctl(member, "get", "a", "-w", "fields")
+            String revision = etcdctl(member, "get", "a", "-w", "fields")
                     .lines()
                     .filter(line -> line.startsWith("\"Revision"))
                     .findAny()
                     .orElseThrow();
-            assertThat(restored).isNotEqualTo("\"Revision\" : 2");
+            assertThat(revision).isNotEqualTo("\"Revision\" : 2");
 
             new ReleaseChanges(cluster, earlier, current, new Random(seed), () -> {}).rollBack();
 
-            assertThat(etcdctl(member, "get", "a", "-w", "fields")).contains(restored + "\n", "saved");
+            assertThat(etcdctl(member, "get", "a", "-w", "fields")).contains(revision + "\n", "saved");
             assertThat(etcdctl(member, "get", "a", "--rev=2")).contains("saved");
             assertThatThrownBy(() -> etcdctl(member, "get", "a", "--rev=9")).hasMessageContaining("has been compacted");
         }
@@ -135,7 +158,8 @@ class UpgradeIT {
     }
 
     /** Each member restores a snapshot with the tool of its own release. */
-    private void restore(ProcessCluster cluster, String... flags) throws Exception {
+    private void restore(ProcessCluster cluster) throws Exception {
+        restored = true;
         Path snapshot = directory.resolve("snapshot.db");
         etcdctl(cluster.member(0), "snapshot", "save", snapshot.toString());
         cluster.members().forEach(ProcessMember::kill);
@@ -144,7 +168,7 @@ class UpgradeIT {
                 .collect(Collectors.joining(","));
         for (ProcessMember member : cluster.members()) {
             FileTrees.delete(member.dataDir());
-            List<String> command = new ArrayList<>(List.of(
+            ReleaseChanges.run(
                     toolOf(member.program()),
                     "snapshot",
                     "restore",
@@ -152,9 +176,7 @@ class UpgradeIT {
                     "--data-dir=" + member.dataDir(),
                     "--name=" + member.memberName(),
                     "--initial-cluster=" + peers,
-                    "--initial-advertise-peer-urls=" + member.peerUrl()));
-            command.addAll(List.of(flags));
-            ReleaseChanges.run(command.toArray(String[]::new));
+                    "--initial-advertise-peer-urls=" + member.peerUrl());
         }
     }
 
@@ -175,7 +197,7 @@ class UpgradeIT {
             cluster.member(1).runBy(current);
             cluster.member(2).runBy(random.nextBoolean() ? earlier : current);
             handover.run(cluster);
-            startEarlierReleaseFirst(cluster);
+            cluster.start();
             load.reconnect();
             load.start();
 
@@ -186,23 +208,6 @@ class UpgradeIT {
 
             check(load, 3);
             assertOneIdentity(cluster);
-        }
-    }
-
-    /** The first members of a restored cluster wait only 5 s for the others to name their releases. */
-    private static void startEarlierReleaseFirst(ProcessCluster cluster) {
-        ProcessMember first = cluster.member(0);
-        first.launch();
-        Eventually.await(TIMEOUT, first::logTail, () -> isListening(first.peerPort()));
-        cluster.members().stream().skip(1).forEach(ProcessMember::launch);
-        cluster.members().forEach(ProcessMember::awaitReady);
-    }
-
-    private static boolean isListening(int port) {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            return socket.isConnected();
-        } catch (IOException refused) {
-            return false;
         }
     }
 
@@ -255,8 +260,8 @@ class UpgradeIT {
                         "--to-revision=" + history.lastRevision(),
                         "--bump-revision=0",
                         "--data-dir=" + data));
-        try (ProcessMember restored = new ProcessMember(starter, data).start()) {
-            assertHolds(restored, history);
+        try (ProcessMember member = new ProcessMember(starter, data).start()) {
+            assertHolds(member, history);
         }
     }
 
@@ -304,7 +309,7 @@ class UpgradeIT {
         FaultReport report = new FaultReport();
         EventLog history = new FaultRound(
                         current, directory, new FaultRound.Plan(members, seed, List.of(), true, true, TIMEOUT), report)
-                .check(load);
+                .check(load, members, restored);
         System.out.println(report.summary());
         assertThat(report.violations()).as("%s", report).isEmpty();
         return history;

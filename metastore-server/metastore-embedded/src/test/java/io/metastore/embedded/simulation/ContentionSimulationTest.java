@@ -254,7 +254,8 @@ class ContentionSimulationTest {
                     return index;
                 })
                 .toList();
-        for (Future<Integer> call : threads.submit(() -> threads.invokeAll(calls)).get()) {
+        for (Future<Integer> call :
+                threads.submit(() -> threads.invokeAll(calls)).get()) {
             call.get();
         }
     }

@@ -164,10 +164,9 @@ enum KnownDifference {
                     && ours.getHashRevision() == ours.getHeader().getRevision();
         }
     },
-    STREAM_SORTED_WITHOUT_ORDER(
-            "For a stream with a sort target but no order, etcd 3.7 sorts each chunk"
-                    + " separately and continues after its last key, which duplicates or skips keys."
-                    + " MetaStore sorts all keys, and sends one chunk. The generator avoids this request.") {
+    STREAM_SORTED_WITHOUT_ORDER("For a stream with a sort target but no order, etcd 3.7 sorts each chunk"
+            + " separately and continues after its last key, which duplicates or skips keys."
+            + " MetaStore sorts all keys, and sends one chunk. The generator avoids this request.") {
         @Override
         Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair;

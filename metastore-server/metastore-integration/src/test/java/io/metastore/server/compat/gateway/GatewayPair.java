@@ -52,7 +52,8 @@ final class GatewayPair implements AutoCloseable {
         String actual = JsonAnswers.comparable(responses.ours());
         String expected = JsonAnswers.comparable(responses.etcds());
         // If the field is false, etcd too reports the lease of a key with an empty value.
-        if (!actual.equals(expected) && KEYS_ONLY.matcher(new String(request.body(), ISO_8859_1)).find()) {
+        if (!actual.equals(expected)
+                && KEYS_ONLY.matcher(new String(request.body(), ISO_8859_1)).find()) {
             actual = JsonAnswers.withoutKeysOnlyLeases(actual);
         }
         assertThat(actual).as("%s", request).isEqualTo(expected);

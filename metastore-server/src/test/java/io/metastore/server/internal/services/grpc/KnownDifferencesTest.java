@@ -181,7 +181,8 @@ class KnownDifferencesTest {
                     .setValue(ByteString.copyFrom(new byte[90_000]))
                     .build());
         }
-        for (RangeRequest aboveAChunk : List.of(oldest, oldest.toBuilder().clearLimit().build())) {
+        for (RangeRequest aboveAChunk :
+                List.of(oldest, oldest.toBuilder().clearLimit().build())) {
             assertThat(kv().rangeStream(aboveAChunk).next().getRangeResponse()).isEqualTo(kv().range(aboveAChunk));
         }
     }

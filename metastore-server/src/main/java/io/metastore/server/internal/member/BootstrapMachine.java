@@ -300,7 +300,8 @@ class BootstrapMachine implements PollLoop.Rules {
     Optional<String> whyNotListened(Map<URI, MemberReport> responses, long now) {
         if (now < refusedCallerUntil) {
             return Optional.of("a caller and this server do not share a peer secret, and the caller may be a member"
-                    + " with data. Give all members the same --peer-secret-file, or stop the caller");
+                    + " with data. Give all members the same --peer-secret-file, or stop the caller"
+                    + flags.checksHint());
         }
         if (checksOwnName()
                 && responses.values().stream().noneMatch(own -> own.waitsForCluster() && flags.isAtOwnUrls(own))) {

@@ -179,6 +179,8 @@ final class SimulatedProcedures {
         cluster.start(first);
         cluster.settle();
         world.require(waitOf(first).contains("--peer-secret-file"), first, "founded beside its running cluster");
+        world.require(
+                automatic || waitOf(first).contains("--membership-checks=false"), first, "names no way past a probe");
         cluster.stop(first);
         first.secret = secret;
         cluster.start(first);

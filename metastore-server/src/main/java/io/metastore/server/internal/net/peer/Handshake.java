@@ -20,9 +20,15 @@ public class Handshake {
 
     static final String CLUSTER_MISMATCH = "cluster ID mismatch";
 
-    /** For a peer that neither proves nor checks the cluster key, with or without TLS. */
-    static final Status OLD_BUILD = Status.FAILED_PRECONDITION.withDescription(
-            "one of the two members runs a build older than 7962b72e; stop all members, upgrade them, and start them again");
+    private static final String RUNS_OLD_BUILD =
+            "runs a build older than 7962b72e; stop all members, upgrade them, and start them again";
+
+    /** For a listener that does not check the cluster key, with or without TLS. */
+    static final Status OLD_BUILD = Status.FAILED_PRECONDITION.withDescription("the peer " + RUNS_OLD_BUILD);
+
+    /** A waiting server's greeting has no proof either, and can arrive just after its recipient has started. */
+    static final Status NO_PROOF = Status.FAILED_PRECONDITION.withDescription(
+            "the caller sends no cluster key. Unless it is still starting, it " + RUNS_OLD_BUILD);
 
     static final Status NO_MEMBER = Status.UNAVAILABLE.withDescription(
             "the caller is no member of this cluster; add it with etcdctl member add");

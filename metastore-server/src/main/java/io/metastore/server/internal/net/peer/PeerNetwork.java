@@ -478,7 +478,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         public @Nullable Status authenticate(PeerHeaders caller, boolean verified) {
             long member = caller.from();
             if (caller.proof() == null) {
-                return Handshake.OLD_BUILD;
+                return Handshake.NO_PROOF;
             }
             boolean listed = !addresses.listed(member).isEmpty();
             return switch (settings.keys().check(caller, listed, verified)) {

@@ -269,7 +269,7 @@ class PeerConnectionsTest {
             Frame response = greet(headers);
 
             assertThat(response.type()).isEqualTo(Frame.CLOSE);
-            assertThat(new String(response.body(), US_ASCII)).contains(step);
+            assertThat(new String(response.body(), US_ASCII)).contains("Unless it is still starting", step);
             Eventually.await(
                     TIMEOUT, () -> "the step", () -> Files.readString(log).contains(step));
         } finally {

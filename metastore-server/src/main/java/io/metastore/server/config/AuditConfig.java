@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.LogRotation;
 import java.nio.file.Path;
 import java.util.Optional;
 

@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.LogRotation;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

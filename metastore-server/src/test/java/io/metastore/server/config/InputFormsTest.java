@@ -3,6 +3,7 @@ package io.metastore.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.server.config.value.LogRotation;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;

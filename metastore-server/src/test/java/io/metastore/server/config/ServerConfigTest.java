@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.config.value.CertificateFiles;
 import io.metastore.server.config.value.DiscoverySrv;
+import io.metastore.server.config.value.LogRotation;
 import io.metastore.server.config.value.TlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;

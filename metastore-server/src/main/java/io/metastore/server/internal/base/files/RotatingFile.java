@@ -1,6 +1,6 @@
 package io.metastore.server.internal.base.files;
 
-import io.metastore.server.config.LogRotation;
+import io.metastore.server.config.value.LogRotation;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -11,7 +11,7 @@ import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.config.AuditConfig;
-import io.metastore.server.config.LogRotation;
+import io.metastore.server.config.value.LogRotation;
 import io.metastore.server.internal.net.transport.CallOrigin;
 import io.metastore.server.internal.services.grpc.interceptor.CallRecord;
 import io.metastore.server.process.Eventually;

@@ -1,6 +1,5 @@
-package io.metastore.server.config;
+package io.metastore.server.config.value;
 
-import io.metastore.server.config.value.Sizes;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +21,7 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 public record LogRotation(long maxBytes, int maxAgeDays, int maxBackups, boolean localTime, boolean compress) {
     private static final long DEFAULT_MEGABYTES = 100;
 
-    static Optional<LogRotation> parse(String json, List<String> problems) {
+    public static Optional<LogRotation> parse(String json, List<String> problems) {
         Object parsed;
         try {
             parsed = new Load(LoadSettings.builder().build()).loadFromString(json);

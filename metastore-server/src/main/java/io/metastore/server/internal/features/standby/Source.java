@@ -26,6 +26,7 @@ import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.internal.tls.ClientFiles;
 import io.metastore.server.config.StandbyConfig;
 import io.metastore.server.internal.features.backup.Progress;
+import io.metastore.server.internal.features.standby.login.SourceLogin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.metastore.server.internal.features.standby;
+package io.metastore.server.internal.features.standby.login;
 
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
@@ -14,11 +14,11 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Logs in to the source with the password of {@code --standby-password-file}. */
-final class SourceLogin {
+public final class SourceLogin {
     private SourceLogin() {}
 
     /** Returns null without a password file, and throws {@link IllegalArgumentException} if the file is unusable. */
-    static @Nullable Login of(StandbyConfig config) {
+    public static @Nullable Login of(StandbyConfig config) {
         Path file = config.passwordFile().orElse(null);
         if (file == null) {
             return null;

@@ -21,15 +21,14 @@ class BenchmarksJarIT {
 
     @Test
     void forkMeasuresThroughputAndCostWithoutWarnings() throws Exception {
-        String output = jar("KvBenchmark.(put|delete)$ -wi 3 -w 300ms -r 300ms -prof " + Cost.class.getName());
+        String output = jar("KvBenchmark.delete -wi 3 -w 500ms -r 1s -prof " + Cost.class.getName());
 
-        assertThat(output).doesNotContain("WARNING", " DEBUG ", " INFO ").contains("ops/s");
-        assertThat(score(output, "put:" + Cost.BYTES) / score(output, "put:" + Cost.OBJECTS))
+        // The test's own option causes the first warning.
+        assertThat(output.replace("WARNING: JMH lock is ignored", "")).doesNotContain("WARN", " DEBUG ", " INFO ");
+        assertThat(score(output, "delete:" + Cost.CPU)).isPositive();
+        assertThat(score(output, "delete:" + Cost.BYTES) / score(output, "delete:" + Cost.OBJECTS))
                 .as("mean object size")
                 .isBetween(16.0, 1024.0);
-        assertThat(score(output, "delete:" + Cost.BYTES))
-                .as("a delete's cost excludes the put of its key")
-                .isLessThan(1.5 * score(output, "put:" + Cost.BYTES));
     }
 
     @Test

@@ -36,7 +36,7 @@ class ReportIT {
 
         assertThat(exitCode).isZero();
         assertThat(Files.readAllLines(page))
-                .filteredOn(line -> line.contains("Throughput, ") || line.matches("\\| (1\\w+ )?[A-Z]{3,6} .*"))
+                .filteredOn(line -> line.contains("Throughput, ") || line.contains(" | MetaStore | "))
                 .hasSizeGreaterThan(15)
                 .noneMatch(line -> line.matches("[^|]*\\|[^|]*\\|([^|]*\\|)? not measured.*"));
         assertThat(Figures.read(directory.resolve("out/report/figures.json")).rounds())

@@ -10,7 +10,7 @@ import java.util.Locale;
 /** The versions that the server reports. */
 public final class Version {
     /** The etcd release that the server implements. Clients use it to detect features. */
-    public static final String ETCD = "3.7.3";
+    public static final String ETCD = "3.7.5";
     /** The cluster version, unless a downgrade is enabled. */
     public static final String CLUSTER = "3.7.0";
     /** The etcd storage schema of backups until a cluster version is committed. */

@@ -10,7 +10,8 @@ runs:
         cache: maven
     - name: Put the wrapper's Maven on the path, because the runner's own is too old
       shell: bash
-      run: ./mvnw -B --version | sed -n 's|^Maven home: \(.*\)|\1/bin|p' >>"$GITHUB_PATH"
+      run: |
+        ./mvnw -B --version | sed -n 's|^Maven home: \(.*\)|\1/bin|p' >>"$GITHUB_PATH"
     - uses: actions/setup-go@v6
       with:
         go-version-file: .ci/etcd/go.mod

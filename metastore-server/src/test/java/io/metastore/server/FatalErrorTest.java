@@ -263,12 +263,16 @@ class FatalErrorTest {
         }
     }
 
-    /** grpc-java reports UNKNOWN instead if the connection closes while it writes its preface. */
+    /**
+     * grpc-java reports UNKNOWN instead if the connection closes while it writes its preface, or if an in-process
+     * server terminates between the creation of a stream and its start.
+     */
     private static void assertUnavailable(ThrowingCallable call) {
         assertThatThrownBy(call)
                 .satisfiesAnyOf(
                         failure -> assertThat(Status.fromThrowable(failure).getCode())
                                 .isEqualTo(Status.Code.UNAVAILABLE),
-                        failure -> assertThat(failure).hasCauseInstanceOf(ClosedChannelException.class));
+                        failure -> assertThat(failure).hasCauseInstanceOf(ClosedChannelException.class),
+                        failure -> assertThat(failure).hasMessage("'executor' must not be null."));
     }
 }

@@ -73,8 +73,7 @@ final class JsonValues {
         int held = end - start;
         byte[] target = bytes;
         if (bytes.length - held < length) {
-            target = new byte
-                    [Math.max(FIRST_BYTES, Math.max(held + length, Math.min(2 * held, held + length + (1 << 20))))];
+            target = new byte[Math.max(FIRST_BYTES, held + length + Math.clamp(held - length, 0, 1 << 20))];
         }
         System.arraycopy(bytes, start, target, 0, held);
         bytes = target;

@@ -127,7 +127,7 @@ final class KeyedBytes {
      * the total is.
      */
     static int parts(long maxBytes) {
-        return (int) Math.min(MAX_PARTS, Math.max(1, Long.highestOneBit(maxBytes / MIN_PART_BYTES)));
+        return Math.clamp(Long.highestOneBit(maxBytes / MIN_PART_BYTES), 1, MAX_PARTS);
     }
 
     /**

@@ -88,7 +88,7 @@ public final class ValueLoader {
         byte[] cached = cached(revision, true);
         return cached != null
                 ? cached
-                : offer(revision, history.readAll(List.of(revision), true).get(0));
+                : offer(revision, history.readAll(List.of(revision), true).getFirst());
     }
 
     public long bytes() {
@@ -126,8 +126,8 @@ public final class ValueLoader {
         }
         wanted.sort(Comparator.comparing(i -> versions.get(i).key()));
         KeyRange range = new KeyRange(
-                versions.get(wanted.get(0)).key(),
-                versions.get(wanted.get(wanted.size() - 1)).key().successor());
+                versions.get(wanted.getFirst()).key(),
+                versions.get(wanted.getLast()).key().successor());
         try (CurrentKeys.Scan scan = keys.scan(range, false)) {
             int next = 0;
             for (int steps = MIN_SCAN_KEYS; steps > 0 && next < wanted.size() && scan.next(); steps--) {

@@ -36,43 +36,35 @@ record Operation(String name, Attributes attributes) {
 
     /** Returns null if etcd has no span for the request. */
     static @Nullable Operation of(@Nullable Object request, MethodType type) {
-        if (request instanceof RangeRequest range) {
-            AttributesBuilder attributes = interval(range.getKey(), range.getRangeEnd())
-                    .put("rev", range.getRevision())
-                    .put("limit", range.getLimit())
-                    .put("count_only", range.getCountOnly());
-            return type == MethodType.UNARY
-                    ? new Operation("range", attributes.put("keys_only", range.getKeysOnly()))
-                    : new Operation("range_streaming", attributes);
-        }
-        if (request instanceof PutRequest put) {
-            return new Operation("put", Attributes.builder().put("key", text(put.getKey())));
-        }
-        if (request instanceof TxnRequest txn) {
-            return txn(txn);
-        }
-        if (request instanceof DeleteRangeRequest delete) {
-            return new Operation("delete_range", interval(delete.getKey(), delete.getRangeEnd()));
-        }
-        if (request instanceof CompactionRequest compact) {
-            return new Operation(
-                    "compact",
-                    Attributes.builder()
-                            .put("is_physical", compact.getPhysical())
-                            .put("rev", compact.getRevision()));
-        }
-        if (request instanceof LeaseGrantRequest grant) {
-            return new Operation("lease_grant", lease(grant.getID()).put("ttl", grant.getTTL()));
-        }
-        if (request instanceof LeaseRevokeRequest revoke) {
-            return new Operation("lease_revoke", lease(revoke.getID()));
-        }
-        if (request instanceof LeaseKeepAliveRequest renew) {
-            return new Operation("lease_renew", lease(renew.getID()));
-        }
-        return request instanceof WatchRequest watch && watch.hasCreateRequest()
-                ? watch(watch.getCreateRequest())
-                : null;
+        return switch (request) {
+            case RangeRequest range -> range(range, type);
+            case PutRequest put -> new Operation("put", Attributes.builder().put("key", text(put.getKey())));
+            case TxnRequest txn -> txn(txn);
+            case DeleteRangeRequest delete ->
+                new Operation("delete_range", interval(delete.getKey(), delete.getRangeEnd()));
+            case CompactionRequest compact ->
+                new Operation(
+                        "compact",
+                        Attributes.builder()
+                                .put("is_physical", compact.getPhysical())
+                                .put("rev", compact.getRevision()));
+            case LeaseGrantRequest grant ->
+                new Operation("lease_grant", lease(grant.getID()).put("ttl", grant.getTTL()));
+            case LeaseRevokeRequest revoke -> new Operation("lease_revoke", lease(revoke.getID()));
+            case LeaseKeepAliveRequest renew -> new Operation("lease_renew", lease(renew.getID()));
+            case WatchRequest watch when watch.hasCreateRequest() -> watch(watch.getCreateRequest());
+            case null, default -> null;
+        };
+    }
+
+    private static Operation range(RangeRequest range, MethodType type) {
+        AttributesBuilder attributes = interval(range.getKey(), range.getRangeEnd())
+                .put("rev", range.getRevision())
+                .put("limit", range.getLimit())
+                .put("count_only", range.getCountOnly());
+        return type == MethodType.UNARY
+                ? new Operation("range", attributes.put("keys_only", range.getKeysOnly()))
+                : new Operation("range_streaming", attributes);
     }
 
     private static AttributesBuilder interval(ByteString begin, ByteString end) {

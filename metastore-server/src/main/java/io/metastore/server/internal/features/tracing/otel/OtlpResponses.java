@@ -52,11 +52,11 @@ final class OtlpResponses {
 
     private static ByteString bytes(UnknownFieldSet message, int field) {
         List<ByteString> values = message.getField(field).getLengthDelimitedList();
-        return values.isEmpty() ? ByteString.EMPTY : values.get(values.size() - 1);
+        return values.isEmpty() ? ByteString.EMPTY : values.getLast();
     }
 
     private static long number(UnknownFieldSet message, int field) {
         List<Long> values = message.getField(field).getVarintList();
-        return values.isEmpty() ? 0 : values.get(values.size() - 1);
+        return values.isEmpty() ? 0 : values.getLast();
     }
 }

@@ -12,6 +12,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +23,11 @@ import org.slf4j.LoggerFactory;
 public final class LogLocation {
     private static final Logger LOG = LoggerFactory.getLogger(LogLocation.class);
 
-    /** The file in a linked log that has the path of the member directory which last used it. */
+    /** The file in a linked log that has its {@link Owner}, one path per line. */
     private static final String OWNER = "owner";
+
+    /** The member directory that last used a log, and where that log was. */
+    private record Owner(Path member, Path log) {}
 
     private final Path member;
     private final Path raft;
@@ -76,8 +80,7 @@ public final class LogLocation {
                 assignTo(member.toRealPath());
             }
         } catch (IOException failure) {
-            throw new StartException(
-                    "cannot use the raft log directory: %s".formatted(DataFiles.reasonOf(failure)), failure);
+            throw unusable(failure);
         }
     }
 
@@ -86,19 +89,46 @@ public final class LogLocation {
      * nothing at its former path links to the log.
      */
     void requireOwn() throws IOException, StartException {
-        Path owner = owner().orElse(null);
-        if (owner != null && isLogIn(new LogLocation(owner).log) && !Files.isSameFile(owner, member)) {
-            throw new StartException(String.format(
-                    "the raft log in %s belongs to the data directory %s, of which this one is a copy. Copy the log too, and"
-                            + " point the link %s at that copy. If this directory replaces the original, rename the original",
-                    log.toRealPath(), owner.getParent(), log));
+        Owner owner = owner().orElse(null);
+        if (owner != null && isLogIn(new LogLocation(owner.member).log) && !Files.isSameFile(owner.member, member)) {
+            throw linkedCopy(owner, "If this directory replaces the original, rename the original");
         }
     }
 
-    private Optional<Path> owner() throws IOException {
+    /**
+     * Refuses a force on another directory's log, even if that directory is gone. A copy looks like a moved directory once its
+     * original is moved aside, and a force is how a copy is tested.
+     */
+    public void requireOwnToForce() throws StartException {
         try {
-            return Files.isSymbolicLink(log) && Files.isRegularFile(log.resolve(OWNER))
-                    ? Optional.of(Path.of(Files.readString(log.resolve(OWNER))))
+            Owner owner = owner().orElse(null);
+            if (owner != null && isLogIn(owner.log) && !owner.member.equals(member.toRealPath())) {
+                throw linkedCopy(owner, "If this directory is the original, delete " + owner.log.resolve(OWNER));
+            }
+        } catch (IOException failure) {
+            throw unusable(failure);
+        }
+    }
+
+    private StartException linkedCopy(Owner owner, String otherwise) throws IOException {
+        return new StartException(String.format(
+                "the raft log in %s belongs to the data directory %s, of which this one is a copy. Copy the log too, and"
+                        + " point the link %s at that copy. %s",
+                log.toRealPath(), owner.member.getParent(), log, otherwise));
+    }
+
+    private static StartException unusable(IOException failure) {
+        return new StartException("cannot use the raft log directory: " + DataFiles.reasonOf(failure), failure);
+    }
+
+    private Optional<Owner> owner() throws IOException {
+        if (!Files.isSymbolicLink(log) || !Files.isRegularFile(log.resolve(OWNER))) {
+            return Optional.empty();
+        }
+        try {
+            List<String> paths = Files.readAllLines(log.resolve(OWNER));
+            return paths.size() == 2
+                    ? Optional.of(new Owner(Path.of(paths.getFirst()), Path.of(paths.getLast())))
                     : Optional.empty();
         } catch (InvalidPathException | CharacterCodingException corrupt) {
             return Optional.empty(); // the next start replaces the file
@@ -108,9 +138,9 @@ public final class LogLocation {
     /** Records the member directory to which a linked log belongs. A full disk does not prevent a start. */
     public void assignTo(Path memberDirectory) {
         try {
-            if (!owner().equals(Optional.of(memberDirectory))) {
-                AtomicFile.replace(
-                        log.resolve(OWNER), memberDirectory.toString().getBytes(UTF_8));
+            Owner owner = new Owner(memberDirectory, log.toRealPath());
+            if (!owner().equals(Optional.of(owner))) {
+                AtomicFile.replace(log.resolve(OWNER), (owner.member + "\n" + owner.log + "\n").getBytes(UTF_8));
             }
         } catch (IOException failure) {
             LOG.warn("cannot record the owner of the raft log dir={} error={}", log, DataFiles.reasonOf(failure));
@@ -176,6 +206,7 @@ public final class LogLocation {
             Files.delete(link);
             Files.createSymbolicLink(link, renamed);
             Fsync.force(aside.resolve("raft"));
+            new LogLocation(aside).assignTo(aside.toRealPath());
         }
     }
 

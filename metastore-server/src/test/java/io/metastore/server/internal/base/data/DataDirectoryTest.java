@@ -3,6 +3,8 @@ package io.metastore.server.internal.base.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.server.MetaStoreServer;
+import io.metastore.server.config.Flag;
 import io.metastore.server.data.StartException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -246,11 +248,30 @@ class DataDirectoryTest {
         Files.copy(directory.resolve("disk/7/owner"), log.resolve("owner"));
         Path copy = copyLinkedTo(log);
 
+        new LogLocation(copy.resolve("member")).requireOwnToForce();
         openWithLog(copy, Optional.empty());
         openWithLog(directory.resolve("data"), disk);
 
-        assertThat(log.resolve("owner"))
-                .hasContent(copy.toRealPath().resolve("member").toString());
+        assertThat(Files.readAllLines(log.resolve("owner")))
+                .containsExactly(copy.toRealPath() + "/member", log.toRealPath().toString());
+    }
+
+    @Test
+    void aCopyCannotBeForcedOnTheLogOfAnOriginalThatWasMovedAside() throws Exception {
+        Path data = directory.resolve("data");
+        openWithLog(data, Optional.of(directory.resolve("disk")));
+        Path copy = copyLinkedTo(directory.resolve("disk/7"));
+        Path aside = Files.move(data, directory.resolve("aside"));
+
+        assertThatThrownBy(() -> MetaStoreServer.builder()
+                        .dataDir(copy)
+                        .option(Flag.FORCE_NEW_CLUSTER, "true")
+                        .build()
+                        .start())
+                .isInstanceOf(StartException.class)
+                .hasMessageContaining("belongs to the data directory " + directory.toRealPath() + "/data,");
+
+        new LogLocation(Files.move(aside, data).resolve("member")).requireOwnToForce();
     }
 
     private Path copyLinkedTo(Path log) throws Exception {

@@ -134,6 +134,16 @@ public final class CallException extends RuntimeException {
                 || (!isTransient() && String.valueOf(status.getDescription()).contains("HTTP status code"));
     }
 
+    /** Whether a running member has reported that its cluster has no quorum, or is overloaded. */
+    public boolean isOutage() {
+        return isServerTimeout()
+                || isAny(
+                        EtcdError.NO_LEADER,
+                        EtcdError.LEADER_CHANGED,
+                        EtcdError.TIMEOUT_LEADER_FAILED,
+                        EtcdError.TOO_MANY_REQUESTS);
+    }
+
     boolean isServerTimeout() {
         return isAny(EtcdError.TIMEOUT, EtcdError.TIMEOUT_CONNECTION_LOST, EtcdError.TIMEOUT_WAIT_APPLIED_INDEX);
     }

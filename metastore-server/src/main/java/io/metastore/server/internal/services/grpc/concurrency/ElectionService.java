@@ -44,7 +44,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         waiting.run(
                 waiter,
                 client,
-                () -> self.leaseOrNew(request.getLease()).thenCompose(lease -> campaign(self, waiter, request, lease)));
+                () -> self.withLease(request.getLease(), lease -> campaign(self, waiter, request, lease)));
     }
 
     /**
@@ -103,7 +103,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private static CompletableFuture<Void> await(LocalClient self, LockWaiter waiter, LeaderKey leader) {
         QueueKey own = keyOf(leader);
         return waiter.awaitTurn(own)
-                .exceptionallyCompose(failure -> self.cleanUp(own::withdraw, failure))
+                .exceptionallyCompose(failure -> self.withdraw(own, failure))
                 .thenAccept(found -> {
                     if (!own.isIn(found)) {
                         throw EtcdError.ELECTION_NOT_LEADER.exception();

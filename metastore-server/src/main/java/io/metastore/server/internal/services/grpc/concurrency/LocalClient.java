@@ -21,6 +21,7 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
@@ -35,11 +36,13 @@ import io.metastore.server.internal.services.grpc.interceptor.CallTracer;
 import io.metastore.server.internal.services.grpc.interceptor.RequesterHeader;
 import io.metastore.storage.lease.Lease;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes in-process calls on a client's behalf, with the client's credentials and all the usual
- * checks. A call always runs until its outcome is known, but only {@link #cleanUp} proposes a write
+ * checks. A call always runs until its outcome is known, but only a {@link Cleanup} proposes a write
  * after the client has left.
  * <p>Errors are mapped as in etcd's in-process client (etcd: etcdserver/api/v3client, client/v3
  * toErr).
@@ -98,17 +101,45 @@ final class LocalClient {
                 DeleteRangeRequest.newBuilder().setKey(key).build());
     }
 
+    /** Removes what a failed call has left. */
+    interface Cleanup {
+        CompletableFuture<Void> run(LocalClient member);
+    }
+
+    /** Attempts the cleanup of a call that has failed, and then fails with the cause. */
+    <T> CompletableFuture<T> cleanUp(Cleanup cleanup, Throwable cause) {
+        return failAfter(attempt(cleanup), cause);
+    }
+
+    /** Deletes the key of a waiter that has failed, and then fails with the cause. In an outage, it deletes the key afterwards. */
+    <T> CompletableFuture<T> withdraw(QueueKey own, Throwable cause) {
+        return failAfter(
+                attempt(own::withdraw)
+                        .whenComplete((gone, failure) -> repeatAfterOutage(failure, own::withdrawUnlessShared)),
+                cause);
+    }
+
+    private static <T> CompletableFuture<T> failAfter(CompletableFuture<Void> cleanup, Throwable cause) {
+        return cleanup.handle((gone, alsoFailed) -> null).thenCompose(done -> CompletableFuture.failedFuture(cause));
+    }
+
     /**
-     * Commits the cleanup of a call that has failed, and then fails with the cause. The caller may have lost its token or its
-     * permission while it waited. The member then removes the caller's key itself, as it would when the lease expires.
+     * The caller may have lost its token or its permission while it waited. The member then removes the caller's key itself, as
+     * it would when the lease expires.
      */
-    <T> CompletableFuture<T> cleanUp(Function<LocalClient, CompletableFuture<Void>> cleanup, Throwable cause) {
-        return cleanup.apply(new LocalClient(detached, detached, asMember))
+    private CompletableFuture<Void> attempt(Cleanup cleanup) {
+        return cleanup.run(new LocalClient(detached, detached, asMember))
                 .exceptionallyCompose(failure -> isUnauthorized(CallException.from(failure))
-                        ? cleanup.apply(new LocalClient(asMember, asMember, asMember))
-                        : CompletableFuture.failedFuture(failure))
-                .handle((gone, alsoFailed) -> null)
-                .thenCompose(done -> CompletableFuture.failedFuture(cause));
+                        ? cleanup.run(new LocalClient(asMember, asMember, asMember))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** If the cluster was unavailable or overloaded, repeats the cleanup in the background until it commits or the member stops. */
+    private void repeatAfterOutage(@Nullable Throwable failure, Cleanup cleanup) {
+        if (failure != null && CallException.from(failure).isOutage()) {
+            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
+                    .execute(() -> attempt(cleanup).whenComplete((gone, again) -> repeatAfterOutage(again, cleanup)));
+        }
     }
 
     private static boolean isUnauthorized(CallException failure) {
@@ -144,6 +175,26 @@ final class LocalClient {
                                         .build())
                         .thenApply(LeaseGrantResponse::getID)
                 : CompletableFuture.completedFuture(lease);
+    }
+
+    /**
+     * Runs a call that creates a key with the given lease, or with a new one. A write that has timed out can commit later, so an
+     * outage revokes a new lease. A client's own lease must stay, and so must its key: a retry may hold the lock with it.
+     */
+    <T> CompletableFuture<T> withLease(long lease, LongFunction<CompletableFuture<T>> call) {
+        return lease != Lease.NONE
+                ? call.apply(lease)
+                : leaseOrNew(lease)
+                        .thenCompose(granted -> call.apply(granted)
+                                .whenComplete((response, failure) ->
+                                        repeatAfterOutage(failure, member -> member.revoke(granted))));
+    }
+
+    private CompletableFuture<Void> revoke(long lease) {
+        return call(
+                        LeaseGrpc.getLeaseRevokeMethod(),
+                        LeaseRevokeRequest.newBuilder().setID(lease).build())
+                .thenAccept(revoked -> {});
     }
 
     /**

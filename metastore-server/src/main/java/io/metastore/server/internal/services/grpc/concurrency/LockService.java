@@ -40,8 +40,7 @@ public final class LockService extends LockGrpc.LockImplBase {
         waiting.run(
                 waiter,
                 client,
-                () -> self.leaseOrNew(request.getLease())
-                        .thenCompose(lease -> lock(self, waiter, request.getName(), lease)));
+                () -> self.withLease(request.getLease(), lease -> lock(self, waiter, request.getName(), lease)));
     }
 
     private static CompletableFuture<LockResponse> lock(
@@ -84,7 +83,7 @@ public final class LockService extends LockGrpc.LockImplBase {
 
     private static CompletableFuture<LockResponse> await(LocalClient self, LockWaiter waiter, QueueKey own) {
         return waiter.awaitTurn(own)
-                .exceptionallyCompose(failure -> self.cleanUp(own::withdraw, failure))
+                .exceptionallyCompose(failure -> self.withdraw(own, failure))
                 .thenApply(found -> {
                     if (!own.isIn(found)) {
                         throw EtcdError.MUTEX_SESSION_EXPIRED.exception();

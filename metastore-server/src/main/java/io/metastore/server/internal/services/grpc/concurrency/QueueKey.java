@@ -47,14 +47,23 @@ record QueueKey(ByteString name, ByteString key, long createRevision) {
         });
     }
 
+    /** The withdrawal after an outage. By then a retry may wait with the key, and must keep its place. */
+    CompletableFuture<Void> withdrawUnlessShared(LocalClient member) {
+        return member.txn(deletionIf(neverRewritten(key))).thenAccept(result -> {});
+    }
+
     /** Repeats at most once for each predecessor, because none is ever added. */
     private CompletableFuture<Void> deleteIf(LocalClient member, Compare condition) {
-        return member.txn(TxnRequest.newBuilder()
-                        .addCompare(condition)
-                        .addSuccess(nested(LocalClient.deleteIfCreatedAt(key, createRevision).toBuilder()))
-                        .build())
+        return member.txn(deletionIf(condition))
                 .thenCompose(result ->
                         result.getSucceeded() ? CompletableFuture.completedFuture(null) : withdrawShared(member));
+    }
+
+    private TxnRequest deletionIf(Compare condition) {
+        return TxnRequest.newBuilder()
+                .addCompare(condition)
+                .addSuccess(nested(LocalClient.deleteIfCreatedAt(key, createRevision).toBuilder()))
+                .build();
     }
 
     private static RequestOp nested(TxnRequest.Builder txn) {

@@ -135,6 +135,22 @@ class LockServiceTest {
     }
 
     @Test
+    void cleanupAfterAnOutageLeavesARetryInItsPlace() throws Exception {
+        ByteString holder = lock.lock(request("l", 0xa1)).getKey();
+        var _ = waiting("l", 0xa2);
+        var retry = LockGrpc.newFutureStub(member.channel()).lock(request("l", 0xa2));
+        Eventually.await(
+                BOUND, () -> "the retry queues", () -> range("l/a2").getKvs(0).getVersion() == 2);
+
+        new QueueKey(copyFromUtf8("l"), copyFromUtf8("l/a2"), base + 2)
+                .withdrawUnlessShared(LocalClient.ofCaller(member.channel()))
+                .get();
+
+        unlock(holder);
+        assertThat(retry.get(10, TimeUnit.SECONDS).getKey()).isEqualTo(copyFromUtf8("l/a2"));
+    }
+
+    @Test
     void waiterDoesNotOvertakeOthersWithALaterKeyOfItsName() throws Exception {
         ByteString holder = lock.lock(request("l", 0xa1)).getKey();
         ListenableFuture<LockResponse> deletedWaiter = waiting("l", 0xa2);

@@ -169,12 +169,7 @@ class FoundingBesideBackupTest extends VolumeScenario {
         initial = List.of(embedded(a.wipe(), null));
         awaitRestoreAdvice();
 
-        embedded(a.wipe(), older);
-        Eventually.await(
-                LocalCluster.BOUND,
-                () -> "the log names the file: " + logged,
-                () -> logged.stream().anyMatch(line -> line.contains("later writes than " + older)));
-        assertThat(a.started).isNotDone();
+        awaitAdviceAgainst(older);
 
         assertThat(embedded(a.wipe(), latest).has("new")).isTrue();
 
@@ -188,7 +183,19 @@ class FoundingBesideBackupTest extends VolumeScenario {
                         .getHeader()
                         .getRevision();
         Eventually.await(LocalCluster.BOUND, () -> "the backup has the skip", () -> export(skipped, revision));
+        awaitAdviceAgainst(latest);
         assertThat(embedded(a.wipe(), skipped).has("new")).isTrue();
+    }
+
+    private void awaitAdviceAgainst(Path file) {
+        embedded(a.wipe(), file);
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "the log names the file and the remedy: " + logged,
+                () -> logged.stream()
+                        .anyMatch(line -> line.contains("later revision than " + file)
+                                && line.contains("metastore backup export")));
+        assertThat(a.started).isNotDone();
     }
 
     /** Starts a member without {@code --initial-cluster}, which gets another token each time. */

@@ -106,8 +106,9 @@ public final class EarlierBackup implements Closeable {
 
     private String advice(Location root) {
         if (snapshot != null) {
-            return "the backup has this cluster's keys, with later writes than " + snapshot
-                    + ". Stop the members, run metastore backup export " + root
+            return "the backup has this cluster's keys, at a later revision than " + snapshot
+                    + "; a write or an earlier restore has raised it. Stop the members, run metastore backup export "
+                    + root
                     + " --output=backup.db, and start them from that file. To start from the older file, change --backup-dir";
         }
         return "the backup has this cluster's keys. Stop the members, move their data directories aside, run metastore backup export "

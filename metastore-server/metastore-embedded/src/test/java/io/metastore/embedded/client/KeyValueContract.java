@@ -65,6 +65,17 @@ abstract class KeyValueContract {
     }
 
     @Test
+    void prefixHasTheKeysThatContinueWithTheHighestByte() throws Exception {
+        String highest = "/".repeat(24); // 18 bytes of 0xff, in Base64
+        post(backend.endpoint(), "kv/put", "{'key':'YWJj" + highest + "'}");
+        post(backend.endpoint(), "kv/put", "{'key':'" + highest + "'}");
+        client.put("abd", "");
+
+        assertThat(client.scan("abc").count()).isEqualTo(1);
+        assertThat(client.scan("").count()).isEqualTo(3);
+    }
+
+    @Test
     void transactionRunsOneBranch() {
         long revision = client.put("a", "1");
         client.put("old/1", "");

@@ -12,12 +12,6 @@ public record Keys(ByteString start, ByteString end) {
     /** As a start, the lowest key; as an end, no upper bound. */
     public static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-    /**
-     * Ends the range of every prefix. During a rolling deployment, a client of 29b517be with a restricted user keeps its markers after
-     * it. Text has no byte 0xff, and a binary UUID at most 16.
-     */
-    static final ByteString PREFIX_END = ByteString.fromHex("ff".repeat(17));
-
     public static ByteString encode(String key) {
         if (key.isEmpty()) {
             throw new IllegalArgumentException("the key or prefix is empty");
@@ -32,7 +26,8 @@ public record Keys(ByteString start, ByteString end) {
     /** Whether the range contains the reserved keys, as one without an end does outside a namespace. */
     public boolean spansReserved() {
         Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
-        return order.compare(start, Reserved.PREFIX) < 0 && order.compare(end, Reserved.PREFIX_END) > 0;
+        return order.compare(start, Reserved.PREFIX) < 0
+                && (end.equals(ZERO) || order.compare(end, Reserved.PREFIX_END) > 0);
     }
 
     /** Returns the range, or its parts before and after the reserved keys. Only binary keys are in the second part. */

@@ -52,8 +52,14 @@ public record Namespace(ByteString root) {
         return end.equals("\0") ? range("\1", "\1") : new Keys(first, encode(end));
     }
 
+    /** The last byte cannot overflow, because UTF-8 has no 0xff (etcd: client/v3/op.go, getPrefix). */
     private static ByteString endOf(ByteString prefix) {
-        return prefix.concat(Keys.PREFIX_END);
+        if (prefix.isEmpty()) {
+            return Keys.ZERO;
+        }
+        byte[] end = prefix.toByteArray();
+        end[end.length - 1]++;
+        return ByteString.copyFrom(end);
     }
 
     KeyValue decode(io.metastore.api.rpc.KeyValue stored) {

@@ -89,6 +89,11 @@ public final class SecretKeeper {
             SecretFiles.warnIfShared(file);
             tls = SecretTls.from(file);
         } else {
+            if (data.marks().requiresSecret()) {
+                LOG.warn(
+                        "this member has required a peer secret, and now starts without one. Unless it has peer certificates,"
+                                + " its peer traffic is plaintext. If you are not turning the secret off, restart it with --peer-secret-file");
+            }
             return null;
         }
         tls.setRequired(!data.hasLog()

@@ -3,21 +3,31 @@ package io.metastore.server.internal.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
+import io.metastore.server.process.Eventually;
+import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Members that start with a wrong peer secret, or without one. */
 @Tag("long")
@@ -65,6 +75,54 @@ class SecretMistakesTest extends VolumeScenario {
         // Founding would take two seconds.
         assertThatThrownBy(() -> a.started.get(4, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
         assertThat(a.poll(MembersRequest.getDefaultInstance()).getNoData()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void httpsProbeOfThePeerPortDoesNotDelayFounding(boolean hasSecret) throws Exception {
+        secret = hasSecret ? SECRET : null;
+        initial = List.of(a, b);
+        a.launch("new").awaitFounding();
+
+        // A verifying client sends the same alert as a member with another secret.
+        URI port = URI.create(a.peerUrl);
+        try (SSLSocket probe = (SSLSocket) SSLSocketFactory.getDefault().createSocket(port.getHost(), port.getPort())) {
+            assertThatThrownBy(probe::startHandshake).isInstanceOf(IOException.class);
+        }
+
+        // The member polls its peers eight times a second, and decides again after each poll.
+        assertThatThrownBy(() -> a.started.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        assertThat(a.poll(MembersRequest.getDefaultInstance()).getNoData()).isTrue();
+        assertThat(b.launch("new").has("old")).isFalse();
+    }
+
+    @Test
+    void memberWarnsOfADroppedSecretAndRequiresItUntilItServesWithoutIt() throws Exception {
+        secret = SECRET;
+        initial = List.of(a, b);
+        startAll("new");
+        initial.forEach(Node::kill);
+        secret = null;
+        Logger logger = (Logger) LoggerFactory.getLogger(SecretKeeper.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            a.launch("new");
+            Eventually.await(
+                    LocalCluster.BOUND,
+                    () -> "a runs Raft",
+                    () -> a.poll(MembersRequest.getDefaultInstance()).getClusterId() != 0);
+            assertThatThrownBy(() -> a.started.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        } finally {
+            logger.detachAppender(log);
+        }
+
+        assertThat(log.list).singleElement().asString().startsWith("[WARN]").contains("--peer-secret-file");
+        assertThat(a.isMarked("secret-required")).isTrue();
+        assertThat(b.launch("new").has("old")).isTrue();
+        assertThat(a.has("old")).isTrue();
+        assertThat(initial).noneMatch(node -> node.isMarked("secret-required"));
     }
 
     @Test

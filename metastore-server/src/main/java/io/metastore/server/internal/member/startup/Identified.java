@@ -103,7 +103,9 @@ final class Identified {
         // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
         locked.decision().bootstrap().store(data, state.appliedIndex());
         exits.history().store();
-        data.marks().noteRequiresSecret(locked.dialer().requiresSecret());
+        if (locked.dialer().requiresSecret()) {
+            data.marks().noteRequiresSecret(true);
+        }
         LevelServices.markIfRestored(data, state);
         return new Identified(opened, cluster, exits, joins, network, hashes);
     }

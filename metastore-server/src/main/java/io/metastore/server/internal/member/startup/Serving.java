@@ -34,6 +34,10 @@ final class Serving {
         BackgroundServices background = prepared.background();
 
         identified.exits().compareBeforeServing();
+        if (opened.locked().dialer().secret() == null) {
+            // Not earlier, or a start that lacks the secret by mistake would let the next one allow plaintext.
+            opened.data().marks().noteRequiresSecret(false);
+        }
         identified.joins().start(replica, background.membership(), threads.pool("join", 1, 1));
         prepared.standby().start(opened.instrumentation().metrics());
         MemoryEngineSwitch.finish(opened.data(), opened.engine(), replica.raft());

@@ -69,7 +69,7 @@ public interface ClusterView {
         return true;
     }
 
-    /** Reports a caller that shares no peer secret with this server, although one of them has one. */
+    /** Reports a server that has called, and shares no peer secret with this one, although one of them has one. */
     default void refusedCallerForSecret() {}
 
     /**

@@ -88,10 +88,11 @@ final class PeerListener implements AutoCloseable {
             PeerDialer dialer,
             Target target) {
         this.dialer = dialer;
-        boolean hasSecret = dialer.secret() != null;
         this.rejected = new RejectedConnections(
-                "peer", hasSecret ? TrustRemedy::forInboundWithSecret : TrustRemedy::forInbound, cause -> {
-                    if (TrustRemedy.isAboutSecret(cause, hasSecret)) {
+                "peer",
+                dialer.secret() != null ? TrustRemedy::forInboundWithSecret : TrustRemedy::forInbound,
+                cause -> {
+                    if (TrustRemedy.isAboutSecret(cause)) {
                         cluster.refusedCallerForSecret();
                     }
                 });
@@ -163,6 +164,7 @@ final class PeerListener implements AutoCloseable {
         }
         if (!callerHasSecret && dialer.requiresSecret()) {
             rejected.rejected(caller, PeerStateLog.causeOf(Handshake.NEEDS_SECRET));
+            cluster.refusedCallerForSecret();
             return true;
         }
         return callerHasSecret;

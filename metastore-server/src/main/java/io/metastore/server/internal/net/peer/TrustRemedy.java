@@ -23,18 +23,16 @@ final class TrustRemedy {
                 : cause;
     }
 
-    /** Whether an inbound connection has failed because only one side has a peer secret, or each has another. */
-    static boolean isAboutSecret(String cause, boolean hasSecret) {
-        return hasSecret
-                ? cause.equals(Handshake.NEEDS_SECRET.getDescription())
-                        || UNTRUSTED_ALERT.matcher(cause).find()
-                : cause.equals(ProtocolDetector.NO_TLS);
+    /** Whether the handshake of a caller with a peer secret has failed because this member lacks that secret. */
+    static boolean isAboutSecret(String cause) {
+        return cause.equals(ProtocolDetector.NO_TLS)
+                || UNTRUSTED_ALERT.matcher(cause).find();
     }
 
     /** Like {@link #forInbound}, on a member with a peer secret. */
     static String forInboundWithSecret(String cause) {
         return UNTRUSTED_ALERT.matcher(cause).find()
-                ? cause + "; the caller has another peer secret, or certificates instead"
+                ? cause + "; the caller has another peer secret, has certificates instead, or is no member"
                 : cause;
     }
 

@@ -7,12 +7,14 @@ import io.metastore.internal.tls.TextFiles;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -46,6 +48,15 @@ public final class SecretTls implements InboundTls {
     private static final Logger LOG = LoggerFactory.getLogger(SecretTls.class);
 
     public static final String OTHER_SECRET = "the peer has another peer secret; give all members the same one";
+
+    /** A dialer offers this ALPN protocol, which tells it from an HTTPS probe when a handshake fails. No listener selects it. */
+    private static final String PROTOCOL = "metastore-peer-secret";
+
+    private static final ApplicationProtocolConfig OFFER = new ApplicationProtocolConfig(
+            ApplicationProtocolConfig.Protocol.ALPN,
+            ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+            PROTOCOL);
 
     private record Loaded(PeerSecrets secrets, SslContext server, SslContext client) {}
 
@@ -106,7 +117,12 @@ public final class SecretTls implements InboundTls {
         return new Loaded(
                 secrets,
                 build(SslContextBuilder.forServer(own).clientAuth(ClientAuth.REQUIRE), trust),
-                build(SslContextBuilder.forClient().keyManager(own).endpointIdentificationAlgorithm(null), trust));
+                build(
+                        SslContextBuilder.forClient()
+                                .keyManager(own)
+                                .endpointIdentificationAlgorithm(null)
+                                .applicationProtocolConfig(OFFER),
+                        trust));
     }
 
     private static SslContext build(SslContextBuilder builder, SecretCertificates trust) throws SSLException {
@@ -114,6 +130,11 @@ public final class SecretTls implements InboundTls {
                 .protocols("TLSv1.3")
                 .trustManager(trust)
                 .build();
+    }
+
+    /** Whether these first bytes of a ClientHello come from a member with a peer secret, whichever that is. */
+    public static boolean isOfferedIn(ByteBuf hello) {
+        return hello.toString(StandardCharsets.ISO_8859_1).contains(PROTOCOL);
     }
 
     public PeerSecrets secrets() {

@@ -2,6 +2,7 @@ package io.metastore.server.internal.net.transport;
 
 import io.metastore.server.internal.base.scheduler.Handshakes;
 import io.metastore.server.internal.net.tls.InboundTls;
+import io.metastore.server.internal.net.tls.SecretTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -51,6 +52,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private final @Nullable Grpc grpc;
     private State state = State.FRESH;
     private ByteBuf received = Unpooled.EMPTY_BUFFER;
+    private boolean hasPeerSecret;
     private @Nullable SSLSession session;
     private @Nullable String certifiedName;
     private @Nullable ScheduledFuture<?> deadline;
@@ -151,6 +153,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     private void secure(ChannelHandlerContext context) {
+        hasPeerSecret = SecretTls.isOfferedIn(received);
         InboundTls tls = offer.tls();
         if (tls == null) {
             reject(context, NO_TLS);
@@ -299,7 +302,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private void reject(ChannelHandlerContext context, String reason) {
         state = State.REFUSED;
         SslHandler handler = context.pipeline().get(SslHandler.class);
-        offer.rejected().rejected(context.channel(), handler, reason);
+        offer.rejected().rejected(context.channel(), handler, reason, hasPeerSecret);
         context.close();
     }
 

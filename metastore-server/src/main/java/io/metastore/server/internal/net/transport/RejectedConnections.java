@@ -35,14 +35,17 @@ public final class RejectedConnections {
         this(endpoint, UnaryOperator.identity(), reason -> {});
     }
 
-    /** Creates a log that passes each reason through {@code explain}. The observer also gets those that are not logged. */
+    /** Creates a log that passes each reason through {@code explain}. The observer gets the reason for each caller with a peer secret. */
     public RejectedConnections(String endpoint, UnaryOperator<String> explain, Consumer<String> observer) {
         this.endpoint = endpoint;
         this.explain = explain;
         this.observer = observer;
     }
 
-    void rejected(Channel channel, @Nullable SslHandler handler, String reason) {
+    void rejected(Channel channel, @Nullable SslHandler handler, String reason, boolean hasPeerSecret) {
+        if (hasPeerSecret) {
+            observer.accept(reason);
+        }
         log(channel.remoteAddress(), handler, reason);
     }
 
@@ -52,7 +55,6 @@ public final class RejectedConnections {
     }
 
     private void log(@Nullable SocketAddress caller, @Nullable SslHandler handler, String reason) {
-        observer.accept(reason);
         long now = System.nanoTime();
         long next = nextNanos.get();
         if (now - next < 0 || !nextNanos.compareAndSet(next, now + PAUSE_NANOS)) {

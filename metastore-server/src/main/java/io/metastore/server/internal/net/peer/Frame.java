@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  * 18       method name, then body
  * </pre>
  *
- * <p>After a handshake with {@link #CHECKED_HEADERS}, a CRC32C of these 18 bytes precedes the method name, so that the
+ * <p>After the handshake, a CRC32C of these 18 bytes precedes the method name, so that the
  * receiver never waits for a corrupt length.
  */
 @SuppressWarnings("ArrayRecordComponent") // frames are never compared, and a copy would be wasted
@@ -31,7 +31,7 @@ record Frame(byte type, long id, String method, byte[] body) {
 
     /** The dialer's first frame, with its {@link PeerHeaders}. The listener accepts with an empty one. */
     static final byte HELLO = 1;
-    /** A bit in the ID of a HELLO: the dialer offers header checksums, or the listener accepts them. */
+    /** A bit in the ID of every HELLO. Without it, release 7962b72e would use no header checksums. */
     static final long CHECKED_HEADERS = 1;
 
     /** A bit in the ID of the listener's HELLO: it takes part in the {@link KeyExchange}. A dialer requires it. */
@@ -54,10 +54,6 @@ record Frame(byte type, long id, String method, byte[] body) {
 
     static Frame of(byte type, long id, byte[] body) {
         return new Frame(type, id, "", body);
-    }
-
-    boolean enablesCheckedHeaders() {
-        return type == HELLO && (id & CHECKED_HEADERS) != 0;
     }
 
     /** Encodes everything before the body. */

@@ -64,7 +64,7 @@ final class FrameReader {
         }
         String method = new String(head, nameOffset, nameBytes, US_ASCII);
         Frame frame = new Frame(head[TYPE], fields.getLong(ID), method, body);
-        checkedHeaders |= frame.enablesCheckedHeaders();
+        checkedHeaders |= frame.type() == Frame.HELLO;
         headBytes = 0;
         bodyBytes = 0;
         body = null;

@@ -33,9 +33,9 @@ final class FrameWriter {
         this.loop = loop;
     }
 
-    /** Applies the peer's HELLO to all later frames. */
-    void negotiate(Frame hello) {
-        checkedHeaders = hello.enablesCheckedHeaders();
+    /** Call after the handshake. */
+    void checkHeaders() {
+        checkedHeaders = true;
     }
 
     void send(Frame frame) {

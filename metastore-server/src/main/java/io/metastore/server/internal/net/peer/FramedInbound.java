@@ -36,7 +36,6 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
     private final FrameReader reader = new FrameReader();
     private @Nullable InboundStream stream;
     private int silentTicks;
-    private long offeredFeatures;
 
     FramedInbound(
             Channel channel,
@@ -90,7 +89,6 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
                 && listener.demandsSecret(verified, (frame.id() & Frame.HAS_SECRET) != 0, channel.remoteAddress())) {
             close(Handshake.NEEDS_SECRET);
         } else if (stream == null && frame.type() == Frame.HELLO) {
-            offeredFeatures = frame.id();
             stream = listener.admit(PeerHeaders.read(frame.body()), verified, this);
         } else if (stream == null && frame.type() == Frame.MEMBERS) {
             listener.members(membersRequest(frame), verified)
@@ -112,9 +110,8 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
     @Override
     public void accept() {
         handshakeTimeout.cancel(false);
-        Frame hello = Frame.of(Frame.HELLO, (offeredFeatures & Frame.CHECKED_HEADERS) | Frame.CHECKS_KEY, Frame.EMPTY);
-        send(hello);
-        writer.negotiate(hello);
+        send(Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS | Frame.CHECKS_KEY, Frame.EMPTY));
+        writer.checkHeaders();
     }
 
     @Override

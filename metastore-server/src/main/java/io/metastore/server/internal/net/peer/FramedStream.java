@@ -131,7 +131,7 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
                 if ((frame.id() & Frame.CHECKS_KEY) == 0) {
                     end(Handshake.OLD_BUILD, false);
                 } else {
-                    writer().negotiate(frame);
+                    writer().checkHeaders();
                     events.opened();
                 }
             }

@@ -251,38 +251,16 @@ public final class ClusterPeers {
         return PeerUrls.of(new Member(0, "", request.getFromUrlsList(), List.of(), false));
     }
 
-    private static final class View implements ClusterView {
-        private final StateMachine state;
-        private final MemberStore store;
-        private final long self;
-        private final List<Member> former;
-        private final BooleanSupplier listIsOwn;
-        private final BooleanSupplier alone;
-        private final Supplier<List<Member>> possiblyNewer;
-        private final long storedIndex;
-        private final RunningDriver exits;
-        private final JoinRequests joins;
-
-        View(
-                StateMachine state,
-                Seat seat,
-                BooleanSupplier listIsOwn,
-                BooleanSupplier alone,
-                Supplier<List<Member>> possiblyNewer,
-                long storedIndex,
-                RunningDriver exits,
-                JoinRequests joins) {
-            this.state = state;
-            this.store = state.members();
-            this.self = seat.identity().memberId();
-            this.former = seat.former();
-            this.listIsOwn = listIsOwn;
-            this.alone = alone;
-            this.possiblyNewer = possiblyNewer;
-            this.storedIndex = storedIndex;
-            this.exits = exits;
-            this.joins = joins;
-        }
+    private record View(
+            StateMachine state,
+            Seat seat,
+            BooleanSupplier listIsOwn,
+            BooleanSupplier alone,
+            Supplier<List<Member>> possiblyNewer,
+            long storedIndex,
+            RunningDriver exits,
+            JoinRequests joins)
+            implements ClusterView {
 
         @Override
         public List<URI> urlsOf(long member) {
@@ -302,7 +280,7 @@ public final class ClusterPeers {
 
         private List<URI> listedUrls(long member) {
             return listIsOwn.getAsBoolean()
-                    ? store.find(member).map(PeerUrls::of).orElse(List.of())
+                    ? state.members().find(member).map(PeerUrls::of).orElse(List.of())
                     : List.of();
         }
 
@@ -319,7 +297,7 @@ public final class ClusterPeers {
 
         @Override
         public List<URI> updatedUrls() {
-            return exits.machine().furtherUrls(listedUrls(self));
+            return exits.machine().furtherUrls(listedUrls(seat.identity().memberId()));
         }
 
         @Override
@@ -329,12 +307,12 @@ public final class ClusterPeers {
 
         @Override
         public boolean wasRemoved(long member) {
-            return store.wasRemoved(member);
+            return state.members().wasRemoved(member);
         }
 
         @Override
         public boolean wasDropped(long member) {
-            return former.stream().anyMatch(one -> one.id() == member);
+            return seat.former().stream().anyMatch(one -> one.id() == member);
         }
 
         @Override
@@ -355,12 +333,12 @@ public final class ClusterPeers {
 
         @Override
         public String nameOf(long member) {
-            return store.find(member).map(Member::name).orElse("");
+            return state.members().find(member).map(Member::name).orElse("");
         }
 
         @Override
         public boolean hasServed(long member) {
-            return store.find(member).filter(Bootstrap::hasRun).isPresent();
+            return state.members().find(member).filter(Bootstrap::hasRun).isPresent();
         }
 
         @Override

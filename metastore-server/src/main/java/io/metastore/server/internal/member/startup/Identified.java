@@ -29,7 +29,13 @@ import java.util.List;
  * and a refused force leaves {@code member/forced}. The last step writes {@code member/identity} and
  * {@code member/history}, so a first start that fails earlier bootstraps nothing. This phase writes no Raft file.
  */
-final class Identified {
+record Identified(
+        Opened opened,
+        Cluster cluster,
+        RunningDriver exits,
+        JoinRequests joins,
+        PeerNetwork network,
+        PeerHashes hashes) {
     private static final int HASH_CHECK_QUEUE = 64;
 
     /**
@@ -52,28 +58,6 @@ final class Identified {
             int stored = state.members().members().size();
             return forced || (stored == 0 ? configured.founders().size() : stored) == 1;
         }
-    }
-
-    private final Opened opened;
-    private final Cluster cluster;
-    private final RunningDriver exits;
-    private final JoinRequests joins;
-    private final PeerNetwork network;
-    private final PeerHashes hashes;
-
-    private Identified(
-            Opened opened,
-            Cluster cluster,
-            RunningDriver exits,
-            JoinRequests joins,
-            PeerNetwork network,
-            PeerHashes hashes) {
-        this.opened = opened;
-        this.cluster = cluster;
-        this.exits = exits;
-        this.joins = joins;
-        this.network = network;
-        this.hashes = hashes;
     }
 
     /** Runs this phase. A member that needs its peers to confirm its place waits for them without a timeout. */
@@ -169,35 +153,11 @@ final class Identified {
         return opened.context();
     }
 
-    Opened opened() {
-        return opened;
-    }
-
-    Cluster cluster() {
-        return cluster;
-    }
-
     long memberId() {
         return cluster.identity().memberId();
     }
 
-    RunningDriver exits() {
-        return exits;
-    }
-
     TimelineDriver history() {
         return exits.history();
-    }
-
-    JoinRequests joins() {
-        return joins;
-    }
-
-    PeerNetwork network() {
-        return network;
-    }
-
-    PeerHashes hashes() {
-        return hashes;
     }
 }

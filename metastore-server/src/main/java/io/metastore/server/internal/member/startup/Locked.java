@@ -27,37 +27,19 @@ import org.slf4j.LoggerFactory;
  *
  * <p>On disk: the data directory and its lock file exist. An etcd data directory has been imported, and the files of a
  * former identity may have been set aside. Except for an import or a restore, this start has written no identity and no Raft file.
+ *
+ * @param logScan null if Raft must scan the log itself
  */
-final class Locked {
+record Locked(
+        StartContext context,
+        BootstrapDriver driver,
+        @Nullable LogScan logScan,
+        ClientListeners listeners,
+        PeerDialer dialer,
+        WaitingProbes probes,
+        PollLoop polls,
+        BootstrapDriver.Decision decision) {
     private static final Logger LOG = LoggerFactory.getLogger(Locked.class);
-
-    private final StartContext context;
-    private final BootstrapDriver driver;
-    private final @Nullable LogScan logScan;
-    private final ClientListeners listeners;
-    private final PeerDialer dialer;
-    private final WaitingProbes probes;
-    private final PollLoop polls;
-    private final BootstrapDriver.Decision decision;
-
-    private Locked(
-            StartContext context,
-            BootstrapDriver driver,
-            @Nullable LogScan logScan,
-            ClientListeners listeners,
-            PeerDialer dialer,
-            WaitingProbes probes,
-            PollLoop polls,
-            BootstrapDriver.Decision decision) {
-        this.context = context;
-        this.driver = driver;
-        this.logScan = logScan;
-        this.listeners = listeners;
-        this.dialer = dialer;
-        this.probes = probes;
-        this.polls = polls;
-        this.decision = decision;
-    }
 
     /** Runs this phase. A member that needs its peers to decide waits for them without a timeout. */
     static Locked lockDirectory(StartContext context) throws StartException, IOException, InterruptedException {
@@ -138,37 +120,7 @@ final class Locked {
         probes.close();
     }
 
-    StartContext context() {
-        return context;
-    }
-
-    BootstrapDriver driver() {
-        return driver;
-    }
-
     DataDirectory data() {
         return driver.data();
-    }
-
-    /** Null if Raft must scan the log itself. */
-    @Nullable
-    LogScan logScan() {
-        return logScan;
-    }
-
-    ClientListeners listeners() {
-        return listeners;
-    }
-
-    PeerDialer dialer() {
-        return dialer;
-    }
-
-    PollLoop polls() {
-        return polls;
-    }
-
-    BootstrapDriver.Decision decision() {
-        return decision;
     }
 }

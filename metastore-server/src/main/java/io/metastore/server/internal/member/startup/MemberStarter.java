@@ -31,6 +31,6 @@ final class MemberStarter {
         Replicating replicating = Replicating.startRaft(identified);
         Prepared prepared = Prepared.buildServices(replicating);
         CaughtUp caughtUp = CaughtUp.catchUp(prepared);
-        return Serving.acceptClients(caughtUp).member();
+        return Serving.acceptClients(caughtUp);
     }
 }

@@ -25,39 +25,17 @@ import org.slf4j.LoggerFactory;
  * <p>On disk, in addition to {@link Locked}: RocksDB may have created or recovered the state database, and an
  * interrupted compaction may be running again. This phase writes no identity and no Raft file.
  */
-final class Opened {
+record Opened(
+        Locked locked,
+        Instrumentation instrumentation,
+        KvEngine engine,
+        StateMachine state,
+        long maxReadBytes,
+        WatchHub hub,
+        ExpiryQueue expiry,
+        CompletableFuture<ReadBarrier> reads,
+        AuthServices auth) {
     private static final Logger LOG = LoggerFactory.getLogger(Opened.class);
-
-    private final Locked locked;
-    private final Instrumentation instrumentation;
-    private final KvEngine engine;
-    private final StateMachine state;
-    private final long maxReadBytes;
-    private final WatchHub hub;
-    private final ExpiryQueue expiry;
-    private final CompletableFuture<ReadBarrier> reads;
-    private final AuthServices auth;
-
-    private Opened(
-            Locked locked,
-            Instrumentation instrumentation,
-            KvEngine engine,
-            StateMachine state,
-            long maxReadBytes,
-            WatchHub hub,
-            ExpiryQueue expiry,
-            CompletableFuture<ReadBarrier> reads,
-            AuthServices auth) {
-        this.locked = locked;
-        this.instrumentation = instrumentation;
-        this.engine = engine;
-        this.state = state;
-        this.maxReadBytes = maxReadBytes;
-        this.hub = hub;
-        this.expiry = expiry;
-        this.reads = reads;
-        this.auth = auth;
-    }
 
     /** Runs this phase. */
     static Opened openStorage(Locked locked) throws StartException, IOException {
@@ -120,39 +98,7 @@ final class Opened {
         return locked.context();
     }
 
-    Locked locked() {
-        return locked;
-    }
-
     DataDirectory data() {
         return locked.data();
-    }
-
-    Instrumentation instrumentation() {
-        return instrumentation;
-    }
-
-    KvEngine engine() {
-        return engine;
-    }
-
-    StateMachine state() {
-        return state;
-    }
-
-    long maxReadBytes() {
-        return maxReadBytes;
-    }
-
-    WatchHub hub() {
-        return hub;
-    }
-
-    ExpiryQueue expiry() {
-        return expiry;
-    }
-
-    AuthServices auth() {
-        return auth;
     }
 }

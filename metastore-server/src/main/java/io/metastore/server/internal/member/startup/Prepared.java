@@ -21,38 +21,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>On disk: the same files as after {@link Replicating}. On a leader, the background services may already propose
  * entries, such as the revocation of an expired lease.
+ *
+ * @param refreshMetrics updates the application's registry at once, if it has set one
  */
-final class Prepared {
+record Prepared(
+        Replicating replicating,
+        SpaceGuard disk,
+        HeapSpaceGuard heap,
+        BackgroundServices background,
+        Standby standby,
+        ClientServers front,
+        Runnable refreshMetrics,
+        LevelServices levels) {
     private static final int STANDBY_STATUS_QUEUE = 256;
     private static final int PROMOTION_QUEUE = 4;
-
-    private final Replicating replicating;
-    private final SpaceGuard disk;
-    private final HeapSpaceGuard heap;
-    private final BackgroundServices background;
-    private final Standby standby;
-    private final ClientServers front;
-    private final Runnable refreshMetrics;
-    private final LevelServices levels;
-
-    private Prepared(
-            Replicating replicating,
-            SpaceGuard disk,
-            HeapSpaceGuard heap,
-            BackgroundServices background,
-            Standby standby,
-            ClientServers front,
-            Runnable refreshMetrics,
-            LevelServices levels) {
-        this.replicating = replicating;
-        this.disk = disk;
-        this.heap = heap;
-        this.background = background;
-        this.standby = standby;
-        this.front = front;
-        this.refreshMetrics = refreshMetrics;
-        this.levels = levels;
-    }
 
     /** Runs this phase. */
     static Prepared buildServices(Replicating replicating) throws StartException, IOException {
@@ -129,11 +111,6 @@ final class Prepared {
         return meters::refresh;
     }
 
-    /** Updates the application's registry at once, if it has set one. */
-    void refreshMetrics() {
-        refreshMetrics.run();
-    }
-
     StartContext context() {
         return replicating.context();
     }
@@ -148,29 +125,5 @@ final class Prepared {
 
     Replica replica() {
         return replicating.replica();
-    }
-
-    SpaceGuard disk() {
-        return disk;
-    }
-
-    HeapSpaceGuard heap() {
-        return heap;
-    }
-
-    BackgroundServices background() {
-        return background;
-    }
-
-    Standby standby() {
-        return standby;
-    }
-
-    ClientServers front() {
-        return front;
-    }
-
-    LevelServices levels() {
-        return levels;
     }
 }

@@ -51,17 +51,9 @@ import org.slf4j.LoggerFactory;
  * With {@code --force-new-cluster}, the log has the entries that drop the other members, and {@code member/forced}
  * exists. From here on, applied entries change the state, and a continuous backup writes its files.
  */
-final class Replicating {
+record Replicating(Identified identified, Replica replica) {
     private static final Logger LOG = LoggerFactory.getLogger(Replicating.class);
     private static final long RAFT_SNAPSHOT_BYTES = 256L << 20;
-
-    private final Identified identified;
-    private final Replica replica;
-
-    private Replicating(Identified identified, Replica replica) {
-        this.identified = identified;
-        this.replica = replica;
-    }
 
     /** Runs this phase. */
     static Replicating startRaft(Identified identified)
@@ -244,13 +236,5 @@ final class Replicating {
 
     Opened opened() {
         return identified.opened();
-    }
-
-    Identified identified() {
-        return identified;
-    }
-
-    Replica replica() {
-        return replica;
     }
 }

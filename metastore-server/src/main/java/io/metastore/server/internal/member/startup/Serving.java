@@ -17,14 +17,10 @@ import java.util.List;
  * {@code member/identity}, which locks out the previous release.
  */
 final class Serving {
-    private final RunningMember member;
-
-    private Serving(RunningMember member) {
-        this.member = member;
-    }
+    private Serving() {}
 
     /** Runs this phase. */
-    static Serving acceptClients(CaughtUp caughtUp) throws StartException, IOException, InterruptedException {
+    static RunningMember acceptClients(CaughtUp caughtUp) throws StartException, IOException, InterruptedException {
         Prepared prepared = caughtUp.prepared();
         StartContext context = prepared.context();
         MemberThreads threads = context.threads();
@@ -50,10 +46,10 @@ final class Serving {
         // Only a release that has managed to serve may lock out the previous one.
         prepared.levels().start(threads, context.fatal());
         threads.repeat(background.priority().interval(), background.priority()::tick);
-        prepared.refreshMetrics();
+        prepared.refreshMetrics().run();
         // Registered last, so it is the first step of a shutdown.
         context.closer().register(() -> beginShutdown(context.host(), opened.engine(), background));
-        return new Serving(member);
+        return member;
     }
 
     /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
@@ -83,9 +79,5 @@ final class Serving {
         } else {
             background.handover().handOver();
         }
-    }
-
-    RunningMember member() {
-        return member;
     }
 }

@@ -215,7 +215,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                         "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
                                 + " the given URLs"
                                 + (failures.isEmpty() ? "" : ": " + String.join("; ", failures))));
-        List<Member> members = PeerResponses.read(cluster).members();
+        List<Member> members = MemberReport.of(cluster).members();
         Member localMember = find(mine, cluster)
                 .orElseThrow(() -> new StartException(
                         "error validating peerURLs %s: the cluster's members are %s: add this member first"
@@ -231,7 +231,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     private static Optional<Member> find(List<URI> peerUrls, MembersResponse cluster) {
-        return PeerResponses.read(cluster).members().stream()
+        return MemberReport.of(cluster).members().stream()
                 .filter(member -> UrlEquivalence.are(PeerUrls.of(member), peerUrls))
                 .findFirst();
     }
@@ -250,7 +250,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             MembersResponse cluster = peer.getValue();
             if (cluster.getClusterId() != found.identity.clusterId()) {
                 foreign.add(peer.getKey());
-            } else if (PeerResponses.read(cluster).members().stream()
+            } else if (MemberReport.of(cluster).members().stream()
                     .anyMatch(member -> member.id() == found.identity.memberId() && hasRun(member))) {
                 throw dataIsGone(found.identity.memberId());
             } else {

@@ -1,6 +1,7 @@
 package io.metastore.server.internal.member;
 
 import com.google.common.net.InetAddresses;
+import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.value.HostPort;
@@ -159,11 +160,12 @@ record BootstrapFlags(
     }
 
     /** Begins this server's report with the facts that come from the flags. */
-    MemberReport.Builder describe(long memberId, List<URI> urls) {
-        return MemberReport.builder()
-                .automatic(automatic)
-                .initial(initial)
-                .responder(new Member(memberId, self.name(), Bootstrap.texts(urls), List.of(), false));
+    MembersResponse.Builder describe(long memberId, List<URI> urls) {
+        return MembersResponse.newBuilder()
+                .setAppliedIndex(0) // release 7962b72e takes a response without it for that of an older build
+                .setAutomatic(automatic)
+                .addAllInitialMembers(MemberReport.encode(initial))
+                .setResponder(new Member(memberId, self.name(), Bootstrap.texts(urls), List.of(), false).toProto());
     }
 
     static boolean overlap(Member first, Member second) {

@@ -198,11 +198,11 @@ class BootstrapMachine implements PollLoop.Rules {
     /** The response of a waiting server, which has no cluster ID. */
     @Override
     public synchronized MemberReport describe(long now) {
-        return flags.describe(flags.self().id(), List.of())
-                .responder(flags.self())
-                .noData(foundNoData && strangers.containsAll(callers.recent(now)))
-                .restores(restores)
-                .build();
+        return MemberReport.of(flags.describe(flags.self().id(), List.of())
+                .setResponder(flags.self().toProto())
+                .setNoData(foundNoData && strangers.containsAll(callers.recent(now)))
+                .setRestores(restores)
+                .build());
     }
 
     // WAITING
@@ -441,13 +441,13 @@ class BootstrapMachine implements PollLoop.Rules {
             return keepWaiting(List.of(), "the leader has not responded");
         }
         List<Member> listed = response.members();
-        return response.join().id() == 0
+        return response.message().getJoinedId() == 0
                 ? keepWaiting(
                         listed,
                         "the leader cannot add this member yet: "
-                                + response.join().refusal())
+                                + response.message().getJoinRefusal())
                 : run(new Start(new Bootstrap(
-                        new Identity(joiningClusterId, response.join().id()), List.of(), listed)));
+                        new Identity(joiningClusterId, response.message().getJoinedId()), List.of(), listed)));
     }
 
     // Helpers

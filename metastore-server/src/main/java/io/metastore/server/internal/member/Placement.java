@@ -117,7 +117,7 @@ class Placement implements PollLoop.Rules {
     /** The response to a poll meanwhile. It lists no members, because its list may be that of a copy. */
     @Override
     public MemberReport describe(long now) {
-        return stored.toBuilder().members(List.of()).waitingProcess(process).build();
+        return stored.with(message -> message.clearMembers().setStartingProcess(process));
     }
 
     /** Reports a caller, which may be a member that the stored list lacks. */
@@ -361,10 +361,8 @@ class Placement implements PollLoop.Rules {
      * restarts.
      */
     BootstrapStep guardForce(Run run, Collection<MemberReport> responses) {
-        MemberReport own = stored.toBuilder()
-                .responder(stored.responder()
-                        .withPeerUrls(Bootstrap.texts(ClusterPeers.union(stored.urls(), run.listed()))))
-                .build();
+        Member here = stored.responder().withPeerUrls(Bootstrap.texts(ClusterPeers.union(stored.urls(), run.listed())));
+        MemberReport own = stored.with(message -> message.setResponder(here.toProto()));
         List<String> running = responses.stream()
                 .filter(peer -> !isThisProcess(peer))
                 .filter(peer ->

@@ -80,13 +80,14 @@ public final class PlacementDriver {
                 ? storedMembers(state, claim, flags)
                 : decision.bootstrap().contacts();
         List<URI> flagged = flaggedUrls(flags);
-        MemberReport described = flags.describe(self, flagged)
-                .cluster(identity.clusterId())
-                .appliedIndex(state.appliedIndex())
-                .members(members)
-                .history(claim)
-                .former(resumes ? PeerUrlFile.in(config.dataDir(), identity).former() : List.of())
-                .build();
+        MemberReport described = MemberReport.of(flags.describe(self, flagged)
+                .setClusterId(identity.clusterId())
+                .setAppliedIndex(state.appliedIndex())
+                .addAllMembers(MemberReport.encode(members))
+                .setHistory(MemberReport.encode(claim))
+                .addAllFormerMembers(MemberReport.encode(
+                        resumes ? PeerUrlFile.in(config.dataDir(), identity).former() : List.of()))
+                .build());
         Placement.Flagged place =
                 new Placement.Flagged(flagged, advertised, config.advertisePeerUrls(), listenerUrls());
         this.seating = new Seating(flags, place, described, removed);

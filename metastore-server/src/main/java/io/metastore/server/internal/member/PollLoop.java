@@ -154,7 +154,7 @@ public final class PollLoop {
                         }
                     });
             rules.lacksSecretOf(withOtherSecret);
-            Map<URI, MemberReport> reports = PeerResponses.read(responses);
+            Map<URI, MemberReport> reports = MemberReport.of(responses);
             step = rules.polled(reports, now());
             if (step instanceof Poll) {
                 clients.awaitsQuorum(rules.awaitsQuorum(reports.values()));
@@ -180,7 +180,7 @@ public final class PollLoop {
 
         @Override
         public MembersResponse members() {
-            return PeerResponses.write(rules.describe(now()));
+            return rules.describe(now()).message();
         }
 
         @Override

@@ -52,7 +52,7 @@ public final class Readmission {
             PeerDialer dialer =
                     new PeerDialer(PeerClientTls.load(config.peers().tls()), SecretKeeper.load(config, secrets, data));
             if (PeerDiscovery.askAllRunning(dialer, List.copyOf(peers)).values().stream()
-                    .map(PeerResponses::read)
+                    .map(MemberReport::of)
                     .noneMatch(cluster -> awaitsSuccessor(cluster, identity, config.advertisePeerUrls()))) {
                 return false;
             }

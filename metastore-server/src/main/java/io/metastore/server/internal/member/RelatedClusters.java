@@ -272,9 +272,8 @@ class RelatedClusters {
 
     /** A member that has not replayed its log reports no member list. It has passed {@link Placement}, so it is at its URLs. */
     boolean isRelatedWithData(MemberReport own, MemberReport other) {
-        MemberReport placed = other.members().isEmpty()
-                ? other.toBuilder().members(List.of(other.responder())).build()
-                : other;
+        MemberReport placed =
+                other.members().isEmpty() ? other.with(message -> message.addMembers(message.getResponder())) : other;
         return !other.provisional()
                 && other.history() != null
                 && !other.waitsForPlace()

@@ -77,7 +77,7 @@ record RestoreWait(MemberReport stored, BootstrapStep run, long process) impleme
 
     @Override
     public MemberReport describe(long now) {
-        return stored.toBuilder().members(List.of()).waitingProcess(process).build();
+        return stored.with(message -> message.clearMembers().setStartingProcess(process));
     }
 
     @Override

@@ -161,9 +161,9 @@ class RunningMachine {
         if (!hasReached(State.CAUGHT_UP) && !hasData()) {
             // If m1 has no key so far, m2's cluster must not give way to it. Only this response says so: m1 itself
             // gives way only once it has caught up, because its cluster may have keys.
-            report = report.toBuilder().provisional(true).build();
+            report = report.with(message -> message.setProvisional(true));
         }
-        return PeerResponses.write(report);
+        return report.message();
     }
 
     /**
@@ -180,18 +180,18 @@ class RunningMachine {
         List<URI> urls = reachedByDroppedMember && seat.isDisplacedIn(members)
                 ? seat.displacedFrom()
                 : seat.claimedUrls(members);
-        MemberReport report = flags.describe(seat.identity().memberId(), urls)
-                .cluster(seat.identity().clusterId())
-                .members(members)
-                .former(seat.former())
-                .founder(related.founder())
-                .appliedIndex(host.appliedIndex())
-                .history(host.history())
-                .noData(host.isEmptyFounder())
-                .provisional(hasReached(State.CAUGHT_UP) && (!host.hasStoredKey() || host.hasJustFoundedAlone()))
-                .build();
+        MemberReport report = MemberReport.of(flags.describe(seat.identity().memberId(), urls)
+                .setClusterId(seat.identity().clusterId())
+                .addAllMembers(MemberReport.encode(members))
+                .addAllFormerMembers(MemberReport.encode(seat.former()))
+                .addAllSoleFounder(MemberReport.encode(related.founder()))
+                .setAppliedIndex(host.appliedIndex())
+                .setHistory(MemberReport.encode(host.history()))
+                .setNoData(host.isEmptyFounder())
+                .setProvisional(hasReached(State.CAUGHT_UP) && (!host.hasStoredKey() || host.hasJustFoundedAlone()))
+                .build());
         boolean serving = hasReached(State.SERVING) && host.hasLeader() && report.runsAtItsUrls();
-        return report.toBuilder().serving(serving).build();
+        return serving ? report.with(message -> message.setServingMillis(1)) : report;
     }
 
     private boolean hasData() {
@@ -349,7 +349,7 @@ class RunningMachine {
     }
 
     private Map<URI, MemberReport> ask(List<URI> urls) throws InterruptedException {
-        return PeerResponses.read(host.ask(Poll.of(urls, "")));
+        return MemberReport.of(host.ask(Poll.of(urls, "")));
     }
 
     // Related clusters
@@ -375,7 +375,7 @@ class RunningMachine {
             }
             MemberReport own = describe(knownMembers());
             boolean keyless = own.provisional() && !host.hasStoredKey();
-            Map<URI, MemberReport> reports = PeerResponses.read(responses);
+            Map<URI, MemberReport> reports = MemberReport.of(responses);
             boolean young = clock.getAsLong() - startedAt < DataLossDetector.YOUNG.toMillis();
             BootstrapStep step = reports.values().stream()
                     .filter(peer -> hasReached(State.CAUGHT_UP) && isUnknownToSoleVoter(peer.id()))

@@ -12,7 +12,7 @@
  *       {@code RunningDriver} acts.
  * </ul>
  *
- * <p>The rules see every server as a {@code MemberReport}. {@code PeerResponses} converts it to and from the wire.
+ * <p>The rules see every server as a {@code MemberReport}.
  *
  * <p>{@code startup} runs the phases of a start and connects all components. {@code metrics} binds them to metric names.
  *

@@ -39,10 +39,10 @@ class BootstrapFlagsTest {
         if (added) {
             members.add(new Member(9, "", server.self().peerUrls(), List.of(), true));
         }
-        MemberReport report = founder.describe(founder.self().id(), List.of())
-                .cluster(founder.clusterId())
-                .members(members)
-                .build();
+        MemberReport report = MemberReport.of(founder.describe(founder.self().id(), List.of())
+                .setClusterId(founder.clusterId())
+                .addAllMembers(MemberReport.encode(members))
+                .build());
         URI contact = BootstrapFlags.urlsOf(server.otherInitialMembers()).get(0);
 
         assertThat(server.describes(contact, report)).isEqualTo(recognized);

@@ -29,6 +29,9 @@ class KeyRecipientsTest {
 
         assertJoins(CALLER, poll(Map.of(CALLER, leader(List.of(UNLISTED)))));
         assertThat(machine.describe(0).noData()).isFalse();
+        assertThat(machine.describe(0).message().hasAppliedIndex())
+                .as("which release 7962b72e needs")
+                .isTrue();
     }
 
     @Test
@@ -53,11 +56,11 @@ class KeyRecipientsTest {
     }
 
     private MemberReport leader(List<Member> members) {
-        return flags.describe(members.get(members.size() - 1).id(), List.of())
-                .cluster(flags.clusterId())
-                .members(members)
-                .join(new MemberReport.Join(true, 0, ""))
-                .build();
+        return MemberReport.of(flags.describe(members.get(members.size() - 1).id(), List.of())
+                .setClusterId(flags.clusterId())
+                .addAllMembers(MemberReport.encode(members))
+                .setLeader(true)
+                .build());
     }
 
     private Poll poll(Map<URI, MemberReport> responses) {

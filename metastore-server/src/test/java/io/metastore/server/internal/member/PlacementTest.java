@@ -2,6 +2,7 @@ package io.metastore.server.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
 import io.metastore.storage.cluster.Member;
@@ -77,10 +78,10 @@ class PlacementTest {
         Member stranger = member(9);
         Member elsewhere =
                 C.withPeerUrls(List.of(url(C).toString(), url(stranger).toString()));
-        MemberReport invented = running(stranger).toBuilder()
-                .appliedIndex(1000)
-                .members(List.of(A, B, elsewhere, stranger))
-                .build();
+        MemberReport invented = running(stranger)
+                .with(message -> message.setAppliedIndex(1000)
+                        .clearMembers()
+                        .addAllMembers(MemberReport.encode(List.of(A, B, elsewhere, stranger))));
 
         assertThat(after(Map.of(url(stranger), invented))).isEqualTo(CLAIMS);
     }
@@ -106,15 +107,15 @@ class PlacementTest {
     }
 
     private static MemberReport running(Member responder) {
-        return MemberReport.builder()
-                .cluster(7)
-                .appliedIndex(10)
-                .responder(responder)
-                .members(List.of(A, B, C))
-                .build();
+        return MemberReport.of(MembersResponse.newBuilder()
+                .setClusterId(7)
+                .setAppliedIndex(10)
+                .setResponder(responder.toProto())
+                .addAllMembers(MemberReport.encode(List.of(A, B, C)))
+                .build());
     }
 
     private static MemberReport serving(Member responder) {
-        return running(responder).toBuilder().serving(true).build();
+        return running(responder).with(message -> message.setServingMillis(1));
     }
 }

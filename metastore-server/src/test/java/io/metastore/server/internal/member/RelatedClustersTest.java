@@ -63,14 +63,14 @@ class RelatedClustersTest {
     }
 
     private List<URI> polled(MembersResponse own) {
-        return related.polls(PeerResponses.read(own), false, 0).stream()
+        return related.polls(MemberReport.of(own), false, 0).stream()
                 .flatMap(poll -> poll.contacts().stream())
                 .toList();
     }
 
     private Optional<BootstrapStep> compare(boolean hasServed, Map<URI, MembersResponse> responses) {
-        MemberReport own = PeerResponses.read(FORCED);
-        return related.compare(own, hasServed, false, PeerResponses.read(responses));
+        MemberReport own = MemberReport.of(FORCED);
+        return related.compare(own, hasServed, false, MemberReport.of(responses));
     }
 
     private static Member member(long id) {

@@ -120,7 +120,7 @@ final class SimulatedNetwork {
     private MembersResponse respond(SimulatedPod pod, MembersRequest request) {
         if (!pod.runs()) {
             pod.process.starting.called(ClusterPeers.callerOf(request), world.now);
-            return PeerResponses.write(pod.process.starting.describe(world.now));
+            return pod.process.starting.describe(world.now).message();
         }
         pod.process.machine.metOtherCluster(ClusterPeers.callerOf(request));
         MembersResponse.Builder response = MembersResponse.newBuilder();

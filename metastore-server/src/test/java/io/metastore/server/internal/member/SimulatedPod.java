@@ -253,14 +253,14 @@ final class SimulatedPod {
 
     /** The report that {@link PlacementDriver} reads from the directory. */
     MemberReport stored() {
-        return process.flags
+        return MemberReport.of(process.flags
                 .describe(id(), flagged().urls())
-                .cluster(volume.identity.clusterId())
-                .members(PeerUrlFile.withVotes(volume.members()))
-                .former(volume.former)
-                .appliedIndex(applied() == null ? 0 : applied().index())
-                .history(volume.historyFile)
-                .build();
+                .setClusterId(volume.identity.clusterId())
+                .addAllMembers(MemberReport.encode(PeerUrlFile.withVotes(volume.members())))
+                .addAllFormerMembers(MemberReport.encode(volume.former))
+                .setAppliedIndex(applied() == null ? 0 : applied().index())
+                .setHistory(MemberReport.encode(volume.historyFile))
+                .build());
     }
 
     InitialCluster initialCluster(int size, String token) {

@@ -104,7 +104,7 @@ final class SimulatedPods {
     }
 
     private void poll(SimulatedPod pod) {
-        take(pod, pod.process.starting.polled(PeerResponses.read(network.ask(pod, pod.process.poll)), now));
+        take(pod, pod.process.starting.polled(MemberReport.of(network.ask(pod, pod.process.poll)), now));
     }
 
     private void take(SimulatedPod pod, BootstrapStep step) {
@@ -148,7 +148,7 @@ final class SimulatedPods {
     private BootstrapStep bootstrapAsEtcd(SimulatedPod pod) {
         BootstrapFlags flags = pod.process.flags;
         Poll poll = Poll.of(BootstrapFlags.urlsOf(flags.otherInitialMembers()), "");
-        Optional<MemberReport> cluster = PeerResponses.read(network.ask(pod, poll)).values().stream()
+        Optional<MemberReport> cluster = MemberReport.of(network.ask(pod, poll)).values().stream()
                 .filter(peer -> !peer.members().isEmpty())
                 .findFirst();
         Optional<Member> listed = cluster.flatMap(flags::memberAtOwnUrls);

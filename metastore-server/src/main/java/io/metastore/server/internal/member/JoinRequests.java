@@ -2,14 +2,15 @@ package io.metastore.server.internal.member;
 
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
-import io.metastore.internal.concurrent.Completions;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.Requester;
 import io.metastore.server.internal.replication.cluster.Membership;
 import io.metastore.storage.cluster.Member;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -41,7 +42,7 @@ public final class JoinRequests {
         this.maxLearners = config.maxLearners();
     }
 
-    /** Starts accepting requests to join, which the worker runs. */
+    /** Starts accepting requests to join, which block the worker. */
     public void start(Replica replica, Membership membership, Executor worker) {
         running = new Running(replica, membership, worker);
     }
@@ -56,67 +57,71 @@ public final class JoinRequests {
         if (!request.hasJoin()) {
             return CompletableFuture.completedFuture(response.get().build());
         }
-        CompletableFuture<Long> joined;
+        String refusal;
         if (now == null || !leads) {
-            joined = refused("the leader has changed");
+            refusal = "the leader has changed";
         } else if (request.getClusterId() != 0
                 && request.getClusterId() != list.get().getClusterId()) {
-            joined = refused("this address now belongs to another cluster");
+            refusal = "this address now belongs to another cluster";
         } else if (!busy.compareAndSet(false, true)) {
-            joined = refused("the leader is adding another member");
+            refusal = "the leader is adding another member";
         } else {
-            // The read confirms the quorum, and that the member list is current.
-            joined = CompletableFuture.completedFuture(now.replica.raft().reads())
-                    .thenComposeAsync(ReadGate::passed, now.worker)
-                    .thenComposeAsync(done -> join(now, Member.fromProto(request.getJoin()), verified), now.worker)
-                    .whenComplete((id, failure) -> busy.set(false));
+            return CompletableFuture.supplyAsync(
+                    () -> tryToJoin(now, Member.fromProto(request.getJoin()), verified, response), now.worker);
         }
-        return joined.handle((id, failure) -> failure == null
-                ? response.get().setJoinedId(id).build()
-                : response.get().setJoinRefusal(reasonOf(failure)).build());
+        return CompletableFuture.completedFuture(
+                response.get().setJoinRefusal(refusal).build());
     }
 
-    private CompletableFuture<Long> join(Running now, Member joiner, boolean verified) {
+    private MembersResponse tryToJoin(
+            Running now, Member joiner, boolean verified, Supplier<MembersResponse.Builder> response) {
+        try {
+            long id = join(now.replica, now.membership, joiner, verified);
+            return response.get().setJoinedId(id).build();
+        } catch (ExecutionException | RuntimeException failure) {
+            Throwable cause = failure instanceof ExecutionException
+                    ? Objects.requireNonNullElse(failure.getCause(), failure)
+                    : failure;
+            return response.get()
+                    .setJoinRefusal(String.valueOf(cause.getMessage()))
+                    .build();
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            return response.get().setJoinRefusal("the leader is stopping").build();
+        } finally {
+            busy.set(false);
+        }
+    }
+
+    private long join(Replica replica, Membership membership, Member joiner, boolean verified)
+            throws ExecutionException, InterruptedException {
+        ReadGate.passed(replica.raft().reads()).get(); // confirms the quorum, and that the member list is current
         Membership.requirePeerUrls(joiner.peerUrls());
-        Replica replica = now.replica;
         JoinRule rule = new JoinRule(
                 automatic,
                 verified,
                 needsHttps,
                 maxLearners,
                 id -> id == replica.memberId() || replica.peers().isConnected(id),
-                now.membership::isReady);
-        JoinRule.Decision decision = rule.decide(replica.state().members().members(), joiner);
-        if (decision instanceof JoinRule.Refuse refuse) {
-            return refused(refuse.reason());
-        }
-        if (decision instanceof JoinRule.Reuse reuse) {
-            return CompletableFuture.completedFuture(reuse.id());
-        }
-        long lost = ((JoinRule.Add) decision).replaced();
-        CompletableFuture<Void> vacated = lost == 0
-                ? CompletableFuture.completedFuture(null)
-                : now.membership
-                        .remove(Requester.MEMBER, lost)
-                        .thenRun(() -> LOG.warn(
-                                "removed a member that has lost its data member={} name={}",
-                                Long.toHexString(lost),
-                                joiner.name()));
-        return vacated.thenComposeAsync(done -> now.membership.admit(joiner.peerUrls()), now.worker)
-                .thenApply(added -> {
-                    LOG.info(
-                            "added a learner at its own request member={} urls={}",
-                            Long.toHexString(added.id()),
-                            added.peerUrls());
-                    return added.id();
-                });
-    }
-
-    private static CompletableFuture<Long> refused(String reason) {
-        return CompletableFuture.failedFuture(new IllegalStateException(reason));
-    }
-
-    private static String reasonOf(Throwable failure) {
-        return String.valueOf(Completions.causeOf(failure).getMessage());
+                membership::isReady);
+        return switch (rule.decide(replica.state().members().members(), joiner)) {
+            case JoinRule.Refuse(String reason) -> throw new IllegalStateException(reason);
+            case JoinRule.Reuse(long id) -> id;
+            case JoinRule.Add(long lost) -> {
+                if (lost != 0) {
+                    membership.remove(Requester.MEMBER, lost).get();
+                    LOG.warn(
+                            "removed a member that has lost its data member={} name={}",
+                            Long.toHexString(lost),
+                            joiner.name());
+                }
+                Member added = membership.admit(joiner.peerUrls()).get();
+                LOG.info(
+                        "added a learner at its own request member={} urls={}",
+                        Long.toHexString(added.id()),
+                        added.peerUrls());
+                yield added.id();
+            }
+        };
     }
 }

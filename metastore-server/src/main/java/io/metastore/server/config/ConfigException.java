@@ -11,6 +11,9 @@ public final class ConfigException extends Exception {
     }
 
     public ConfigException(List<String> problems) {
-        super(problems.size() == 1 ? problems.get(0) : "invalid configuration:\n  " + String.join("\n  ", problems));
+        super(
+                problems.size() == 1
+                        ? problems.getFirst()
+                        : "invalid configuration:\n  " + String.join("\n  ", problems));
     }
 }

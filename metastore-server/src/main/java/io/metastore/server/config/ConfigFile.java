@@ -352,12 +352,11 @@ final class ConfigFile {
     }
 
     private static String nameOf(Object value) {
-        if (value instanceof Map) {
-            return "a mapping";
-        }
-        if (value instanceof List) {
-            return "a list";
-        }
-        return value instanceof String ? "the string '%s'".formatted(value) : value.toString();
+        return switch (value) {
+            case Map<?, ?> _ -> "a mapping";
+            case List<?> _ -> "a list";
+            case String text -> "the string '%s'".formatted(text);
+            default -> value.toString();
+        };
     }
 }

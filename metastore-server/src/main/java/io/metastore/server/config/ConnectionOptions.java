@@ -117,8 +117,8 @@ public final class ConnectionOptions {
         if (servers.isEmpty() || login.isEmpty()) {
             return environment;
         }
-        err.println(
-                "Warning: ignored " + String.join(", ", login) + ", because --endpoints overrides " + servers.get(0));
+        err.println("Warning: ignored " + String.join(", ", login) + ", because --endpoints overrides "
+                + servers.getFirst());
         return Maps.filterKeys(environment, name -> !login.contains(name));
     }
 

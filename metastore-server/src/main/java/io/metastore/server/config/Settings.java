@@ -1,5 +1,8 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.DeprecatedFlags.Meaning.Gated;
+import io.metastore.server.config.DeprecatedFlags.Meaning.Ignored;
+import io.metastore.server.config.DeprecatedFlags.Meaning.Renamed;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -17,11 +20,10 @@ final class Settings {
         if (flag.isPresent()) {
             return flag.map(Flag::kind);
         }
-        return DeprecatedFlags.of(name).map(meaning -> {
-            if (meaning instanceof DeprecatedFlags.Meaning.Renamed renamed) {
-                return renamed.flag().kind();
-            }
-            return meaning instanceof DeprecatedFlags.Meaning.Ignored ignored ? ignored.kind() : FlagKind.BOOL;
+        return DeprecatedFlags.of(name).map(meaning -> switch (meaning) {
+            case Renamed(Flag renamed) -> renamed.kind();
+            case Gated _ -> FlagKind.BOOL;
+            case Ignored(FlagKind kind) -> kind;
         });
     }
 
@@ -36,17 +38,17 @@ final class Settings {
             values.put(flag.get(), flag.get().kind().plain(name, value));
             return;
         }
-        DeprecatedFlags.Meaning meaning = DeprecatedFlags.of(name).orElseThrow();
-        if (meaning instanceof DeprecatedFlags.Meaning.Renamed renamed) {
-            warnings.add("--%s was renamed to --%s in etcd 3.6"
-                    .formatted(name, renamed.flag().flagName()));
-            values.put(renamed.flag(), renamed.flag().kind().plain(name, value));
-        } else if (meaning instanceof DeprecatedFlags.Meaning.Gated gated) {
-            String gate = gated.gate().gateName() + "=" + value;
-            warnings.add("--%s was replaced by --feature-gates=%s in etcd 3.6".formatted(name, gate));
-            addGates(gate);
-        } else {
-            warnings.add("--%s has no effect: the feature was removed from etcd".formatted(name));
+        switch (DeprecatedFlags.of(name).orElseThrow()) {
+            case Renamed(Flag renamed) -> {
+                warnings.add("--%s was renamed to --%s in etcd 3.6".formatted(name, renamed.flagName()));
+                values.put(renamed, renamed.kind().plain(name, value));
+            }
+            case Gated(var gated) -> {
+                String gate = gated.gateName() + "=" + value;
+                warnings.add("--%s was replaced by --feature-gates=%s in etcd 3.6".formatted(name, gate));
+                addGates(gate);
+            }
+            case Ignored _ -> warnings.add("--%s has no effect: the feature was removed from etcd".formatted(name));
         }
     }
 

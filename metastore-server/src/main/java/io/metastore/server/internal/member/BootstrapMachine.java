@@ -382,7 +382,7 @@ class BootstrapMachine implements PollLoop.Rules {
                     "the members " + withData + " have data, but no leader that accepts new members. Start the other"
                             + " members" + QUORUM_LOSS);
         }
-        MemberReport leader = leaders.get(0).getValue();
+        MemberReport leader = leaders.getFirst().getValue();
         if (!leaders.stream().allMatch(other -> isSameServer(leader, other.getValue()))) {
             return keepWaiting(
                     known,

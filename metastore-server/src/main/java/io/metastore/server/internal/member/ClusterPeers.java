@@ -48,7 +48,7 @@ public final class ClusterPeers {
      * Accepted regardless of the local request size limit. Peers may have a higher one, as in a rolling change, and a
      * rejected entry would block replication.
      */
-    private static final long MIN_MESSAGE_BYTES = 32L << 20;
+    private static final int MIN_MESSAGE_BYTES = 32 << 20;
 
     private static final int MAX_INDEX_WAITS = 5_000;
 
@@ -228,7 +228,7 @@ public final class ClusterPeers {
 
     private static int maxMessageBytes(ServerConfig config) {
         long own = 2L * config.maxRequestBytes() + MESSAGE_OVERHEAD_BYTES;
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_MESSAGE_BYTES, own));
+        return Math.clamp(own, MIN_MESSAGE_BYTES, Integer.MAX_VALUE);
     }
 
     private static void syncMembers(PeerNetwork network, MemberStore members, List<Member> alternatives) {

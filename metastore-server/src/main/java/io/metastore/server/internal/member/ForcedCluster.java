@@ -72,7 +72,7 @@ public final class ForcedCluster {
         if (hasNewId) {
             // Without URLs at first. If m1 was removed and m2 has replaced it, m2 has those URLs until the next command
             // drops it.
-            commands.add(new Command.AddMember(seat.members().get(0).withPeerUrls(List.of()), 0));
+            commands.add(new Command.AddMember(seat.members().getFirst().withPeerUrls(List.of()), 0));
         }
         commands.add(new Command.KeepOnlyMember(self));
         if (seat.place() instanceof Seat.Forced forced) {

@@ -39,8 +39,8 @@ record JoinRule(
         List<Member> earlier = members.stream()
                 .filter(member -> member.name().equals(joiner.name()) || BootstrapFlags.overlap(member, joiner))
                 .toList();
-        if (earlier.size() == 1 && isReservedFor(earlier.get(0), joiner)) {
-            return new Reuse(earlier.get(0).id());
+        if (earlier.size() == 1 && isReservedFor(earlier.getFirst(), joiner)) {
+            return new Reuse(earlier.getFirst().id());
         }
         if (!automatic) {
             return new Refuse(NOT_OPTED_IN);
@@ -62,7 +62,7 @@ record JoinRule(
             }
         }
         if (!earlier.isEmpty()) {
-            return new Add(earlier.get(0).id());
+            return new Add(earlier.getFirst().id());
         }
         // The limit protects the leader from concurrent transfers. A dead or idle learner would hold its place forever.
         List<Member> loading = members.stream()

@@ -134,7 +134,7 @@ class RelatedClusters {
         // Empty initial members would found a cluster unless they are called while they listen.
         boolean urgent = outlived
                 && !(flags.initial().size() == 1
-                        && BootstrapFlags.isKnownByName(flags.initial().get(0)));
+                        && BootstrapFlags.isKnownByName(flags.initial().getFirst()));
         List<URI> brief = urlsOfSoleFounder(own);
         for (URI url : unlisted) {
             pauses.compute(
@@ -216,7 +216,7 @@ class RelatedClusters {
 
     /** @param last the previous pause, or 0 */
     long pauseAfter(long last) {
-        return Math.min(MAX_INTERVAL, Math.max(2 * last, former.isEmpty() ? UNLISTED_INTERVAL : FORMER_INTERVAL));
+        return Math.clamp(2 * last, former.isEmpty() ? UNLISTED_INTERVAL : FORMER_INTERVAL, MAX_INTERVAL);
     }
 
     private boolean isDue(URI url, long now) {

@@ -260,11 +260,11 @@ public final class RunningDriver {
     }
 
     private static boolean mayStoreKey(Command command) {
-        return command instanceof Command.Asked asked
-                ? mayStoreKey(asked.command())
-                : command instanceof Command.Put
-                        || command instanceof Command.Txn
-                        || command instanceof Command.Standby;
+        return switch (command) {
+            case Command.Asked asked -> mayStoreKey(asked.command());
+            case Command.Put _, Command.Txn _, Command.Standby _ -> true;
+            default -> false;
+        };
     }
 
     private final class Host implements RunningMachine.Host {

@@ -268,7 +268,7 @@ class RunningMachine {
         boolean local =
                 BootstrapFlags.isLocal(flags.self()) && host.members().stream().allMatch(BootstrapFlags::isLocal);
         long remaining = startedAt + BootstrapMachine.LISTEN - clock.getAsLong();
-        return flags.checks() && !local && isSoleVoter() ? Math.max(0, Math.min(remaining, MAX_LISTEN_DELAY)) : 0;
+        return flags.checks() && !local && isSoleVoter() ? Math.clamp(remaining, 0, MAX_LISTEN_DELAY) : 0;
     }
 
     /** Call it periodically. Returns whether {@link #check} has work, which it has not in a healthy cluster. Does not block. */

@@ -79,14 +79,13 @@ public record Seat(Identity identity, List<Member> members, List<URI> announced,
     /** The peer URLs at which this server says that it runs, given a member list. */
     List<URI> claimedUrls(List<Member> list) {
         List<URI> own = ownUrlsIn(list);
-        if (place instanceof Moved moved) {
-            return ClusterPeers.union(announced, own.isEmpty() ? moved.listed : own);
-        }
-        if (place instanceof AtItsPlace usual) {
-            Stream<URI> granted = usual.withheld.stream().filter(url -> PeerUrls.overlap(List.of(url), own));
-            return Stream.concat(announced.stream(), granted).toList();
-        }
-        return announced;
+        return switch (place) {
+            case Moved(var listed) -> ClusterPeers.union(announced, own.isEmpty() ? listed : own);
+            case AtItsPlace(var withheld) ->
+                Stream.concat(announced.stream(), withheld.stream().filter(url -> PeerUrls.overlap(List.of(url), own)))
+                        .toList();
+            case Displaced _, Forced _ -> announced;
+        };
     }
 
     private List<URI> ownUrlsIn(List<Member> list) {

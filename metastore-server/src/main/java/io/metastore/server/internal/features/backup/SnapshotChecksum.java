@@ -52,9 +52,7 @@ public final class SnapshotChecksum {
             throw error.apply(MISSING);
         }
         FutureTask<Optional<String>> check = new FutureTask<>(() -> mismatch(Location.of(file), Progress.none()));
-        Thread thread = new Thread(check, "checksum");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("checksum").start(check);
         try {
             reading.run();
         } catch (Exception | OutOfMemoryError failure) { // a corrupt page can claim any length

@@ -61,11 +61,11 @@ public final class SnapshotCommand {
         if (files.size() != 1) {
             throw badArguments(options, "snapshot save expects one argument <filename>");
         }
-        if (files.get(0).contains("://")) {
-            throw badArguments(options, "snapshot save writes a local file, not the URL " + files.get(0));
+        if (files.getFirst().contains("://")) {
+            throw badArguments(options, "snapshot save writes a local file, not the URL " + files.getFirst());
         }
         Map<String, String> variables = ConnectionOptions.variablesForOneMember(options, environment, err);
-        save(options, new ConnectionOptions(options, variables), files.get(0), out, err);
+        save(options, new ConnectionOptions(options, variables), files.getFirst(), out, err);
     }
 
     private static void save(
@@ -117,13 +117,13 @@ public final class SnapshotCommand {
             throws IOException, ConfigException, StartException {
         Progress progress = Progress.onTerminal(err);
         List<String> sources = options.matchedPositionalValue(0, List.of());
-        if (sources.size() != 1 || !S3Config.resemblesUrl(sources.get(0))) {
+        if (sources.size() != 1 || !S3Config.resemblesUrl(sources.getFirst())) {
             Path file = fileOf(options, "open");
             RestoreOptions.restore(options, progress, staging -> file);
             return;
         }
         try (StorageOptions storage = new StorageOptions(options)) {
-            Location object = storage.open(sources.get(0));
+            Location object = storage.open(sources.getFirst());
             if (object.name().isEmpty() || !object.exists() || object.size() == 0) {
                 throw new IOException(
                         "no snapshot at " + object + "; for a continuous backup, use 'metastore backup restore'");
@@ -143,7 +143,7 @@ public final class SnapshotCommand {
                     "snapshot %s requires exactly one argument"
                             .formatted(options.commandSpec().name()));
         }
-        Path file = Path.of(files.get(0));
+        Path file = Path.of(files.getFirst());
         if (!Files.exists(file)) {
             throw new IOException(
                     "%s %s: no such file or directory".formatted(operation, file),

@@ -36,7 +36,7 @@ public final class StorageOptions implements AutoCloseable {
 
     /** Opens a file, preferring the object whose key is spelled exactly as in the URL. */
     public Location open(String argument) throws IOException {
-        return openAll(argument).get(0);
+        return openAll(argument).getFirst();
     }
 
     /** Opens a directory. A prefix such as {@code a//b} gives two, if an earlier release wrote under that exact name. */

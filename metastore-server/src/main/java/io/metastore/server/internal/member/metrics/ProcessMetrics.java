@@ -149,7 +149,7 @@ final class ProcessMetrics {
         List<String> table =
                 lines.stream().filter(line -> line.startsWith("IpExt:")).toList();
         if (table.size() == 2) {
-            String[] names = table.get(0).split(" ", -1);
+            String[] names = table.getFirst().split(" ", -1);
             String[] values = table.get(1).split(" ", -1);
             for (int i = 1; i < names.length && i < values.length; i++) {
                 if (names[i].equals(field)) {

@@ -31,7 +31,7 @@ public final class BoundPorts {
         int port = ports.stream()
                 .filter(address -> address.getAddress().getHostAddress().equals(url.getHost()))
                 .findFirst()
-                .orElse(ports.get(0))
+                .orElse(ports.getFirst())
                 .getPort();
         return URI.create(url.getScheme() + "://" + url.getHost() + ":" + port);
     }

@@ -12,7 +12,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Owns a member's executors and names each thread after its role. A thread starts with its first task. */
 final class MemberThreads implements AutoCloseable {
@@ -108,13 +107,11 @@ final class MemberThreads implements AutoCloseable {
     }
 
     ThreadFactory factory(String role) {
-        AtomicInteger number = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, prefix + role + "-" + number.getAndIncrement());
-            thread.setDaemon(true);
-            thread.setUncaughtExceptionHandler(onDeath);
-            return thread;
-        };
+        return Thread.ofPlatform()
+                .daemon()
+                .name(prefix + role + "-", 0)
+                .uncaughtExceptionHandler(onDeath)
+                .factory();
     }
 
     @Override

@@ -130,7 +130,7 @@ public final class StoreAdmin {
     /** Stores the peer URLs of a cluster's only member, which may have had no peer port at its first start. */
     public void updatePeerUrlsIfAlone(List<String> urls) {
         List<Member> members = state.members().members();
-        if (members.size() == 1 && !members.get(0).peerUrls().equals(urls)) {
+        if (members.size() == 1 && !members.getFirst().peerUrls().equals(urls)) {
             await(() -> replica.proposer()
                     .submit(new Command.UpdateMember(replica.memberId(), urls))
                     .thenAccept(Outcome::orThrow));

@@ -105,7 +105,7 @@ final class PeerLink implements AutoCloseable {
 
     /** Whether the link is up, inside the TLS of the peer secret. */
     synchronized boolean usesSecret() {
-        return up && connections.get(0).protocol == Protocol.SECRET;
+        return up && connections.getFirst().protocol == Protocol.SECRET;
     }
 
     /** When the link came up; null if it is down. */
@@ -239,9 +239,9 @@ final class PeerLink implements AutoCloseable {
     private void end(String reason) {
         List<Connection> ended = connections;
         if (!closed && up) {
-            log.disconnected(ended.get(0).url, reason);
+            log.disconnected(ended.getFirst().url, reason);
         } else if (!closed && !ended.isEmpty()) {
-            log.connectFailed(ended.get(0).url, reason);
+            log.connectFailed(ended.getFirst().url, reason);
         }
         if (up) {
             traffic.disconnected();

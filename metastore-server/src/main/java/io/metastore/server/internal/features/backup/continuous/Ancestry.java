@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -54,7 +53,7 @@ final class Ancestry {
         if (candidates.size() > 1 || (!named && !catalog.unidentified().isEmpty())) {
             throw ambiguous(catalog, candidates);
         }
-        tip = candidates.get(0);
+        tip = candidates.getFirst();
         long lastRevision = Long.MAX_VALUE;
         for (Timeline each = tip; each != null; each = catalog.parentOf(each).orElse(null)) {
             parts.add(new Part(each, lastRevision));
@@ -76,7 +75,7 @@ final class Ancestry {
             throw ambiguous(catalog, matches); // clones of one machine share an ID
         }
         if (!matches.isEmpty()) {
-            return matches.get(0);
+            return matches.getFirst();
         }
         throw new AmbiguousException("there is no timeline " + name + "; the backup has "
                 + catalog.timelines().size());
@@ -151,7 +150,7 @@ final class Ancestry {
         points.sort(Comparator.comparingLong(
                         (Target.Point point) -> point.position().index())
                 .thenComparingLong(point -> point.span().last().index()));
-        return points.get(points.size() - 1);
+        return points.getLast();
     }
 
     private static List<Target.Point> pointsIn(Part part, Target target) throws IOException {
@@ -174,7 +173,7 @@ final class Ancestry {
                     catalog.numberOf(timeline),
                     timeline.latest()
                             .map(Span::directory)
-                            .orElse(timeline.chains().get(0).directory()),
+                            .orElse(timeline.chains().getFirst().directory()),
                     timeline.id(),
                     timeline.clusterId(),
                     timeline.latest()
@@ -189,7 +188,7 @@ final class Ancestry {
     }
 
     private String otherTimelineHint(Target target) throws IOException {
-        for (Timeline timeline : Lists.reverse(catalog.timelines())) {
+        for (Timeline timeline : catalog.timelines().reversed()) {
             if (!pointsIn(new Part(timeline, Long.MAX_VALUE), target).isEmpty()) {
                 return (named ? ". Another" : ". An abandoned") + " timeline has it: pass --timeline="
                         + catalog.numberOf(timeline);

@@ -145,7 +145,7 @@ final class Catalog {
                     .ifPresentOrElse(
                             cluster -> cluster.add(timeline), () -> clusters.add(new ArrayList<>(List.of(timeline))));
         }
-        return clusters.stream().map(cluster -> cluster.get(cluster.size() - 1)).toList();
+        return clusters.stream().map(cluster -> cluster.getLast()).toList();
     }
 
     /** Members that have lost all volumes found an empty cluster. Without a write, it does not compete with their data. */

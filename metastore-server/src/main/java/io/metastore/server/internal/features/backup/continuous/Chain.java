@@ -81,7 +81,7 @@ final class Chain {
         }
         List<Location> heads = Overwrites.versions(HEAD, files);
         if (!heads.isEmpty()) {
-            chain.readHead(heads.get(heads.size() - 1));
+            chain.readHead(heads.getLast());
         }
         if (chain.lacksHead) {
             chain.problems.add(directory.resolve(HEAD) + " is missing, so the newest increments may be missing too");
@@ -226,8 +226,7 @@ final class Chain {
             throws IOException {
         List<Increment> increments =
                 files.stream().filter(Increment::matches).map(Increment::new).toList();
-        long newest =
-                increments.isEmpty() ? 0 : increments.get(increments.size() - 1).sequence();
+        long newest = increments.isEmpty() ? 0 : increments.getLast().sequence();
         if (newest < headSequence) {
             problems.add(directory + " lacks its newest increments, up to " + Increment.name(headSequence)
                     + " with revision " + writtenRevision);
@@ -246,7 +245,7 @@ final class Chain {
                         || suspect.contains(each.file())
                         || resumed.contains(each.file().name())));
         reportGaps();
-        Increment last = increments.isEmpty() ? null : increments.get(increments.size() - 1);
+        Increment last = increments.isEmpty() ? null : increments.getLast();
         // Retention deletes the head of an expired chain before its increments.
         if (last != null
                 && problems.isEmpty()
@@ -328,13 +327,14 @@ final class Chain {
     private void reportGaps() {
         if (hasSnapshot()
                 && !ranges.isEmpty()
-                && snapshots.get(0).index() < ranges.get(0).start().index()) {
-            problems.add("gap before " + ranges.get(0).increments().get(0).file());
+                && snapshots.getFirst().index() < ranges.getFirst().start().index()) {
+            problems.add(
+                    "gap before " + ranges.getFirst().increments().getFirst().file());
         }
         for (int i = 0; i < ranges.size() - 1; i++) {
             LogRange range = ranges.get(i);
             problems.add("gap after "
-                    + range.increments().get(range.increments().size() - 1).file() + ", which ends at revision "
+                    + range.increments().getLast().file() + ", which ends at revision "
                     + range.end().revision());
         }
     }

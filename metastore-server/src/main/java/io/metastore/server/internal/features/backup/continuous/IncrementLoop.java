@@ -264,9 +264,7 @@ final class IncrementLoop implements Runnable {
             String endReason = taken.endReason();
             // After the end of the buffer, a confirmation may cover entries that were dropped.
             InSync period = endReason == null ? confirmed.period() : InSync.NEVER;
-            Position end = entries.isEmpty()
-                    ? writer.end()
-                    : entries.get(entries.size() - 1).position();
+            Position end = entries.isEmpty() ? writer.end() : entries.getLast().position();
             publish(
                     writer,
                     new ChainWriter.Content(

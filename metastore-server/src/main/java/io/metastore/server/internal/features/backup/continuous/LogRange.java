@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
@@ -9,12 +8,12 @@ import java.util.function.Predicate;
 record LogRange(List<Increment> increments, long clusterId, Position start, Position end) {
 
     static LogRange of(List<Increment> increments) throws IOException {
-        Increment first = increments.get(0);
+        Increment first = increments.getFirst();
         return new LogRange(
                 List.copyOf(increments),
                 first.clusterId(),
                 first.start(),
-                increments.get(increments.size() - 1).end());
+                increments.getLast().end());
     }
 
     boolean contains(long index) {
@@ -73,7 +72,7 @@ record LogRange(List<Increment> increments, long clusterId, Position start, Posi
 
     /** The last time at which the member was in sync with a quorum, or 0. */
     long confirmedUntil() throws IOException {
-        for (Increment increment : Lists.reverse(increments)) {
+        for (Increment increment : increments.reversed()) {
             if (!increment.inSync().equals(InSync.NEVER)) {
                 return increment.inSync().until();
             }

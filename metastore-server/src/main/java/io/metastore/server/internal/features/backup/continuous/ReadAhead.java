@@ -1,7 +1,6 @@
 package io.metastore.server.internal.features.backup.continuous;
 
 import com.google.common.collect.Lists;
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.server.internal.features.backup.Progress;
 import java.io.IOException;
@@ -25,11 +24,7 @@ final class ReadAhead implements AutoCloseable {
     private record Read(Future<Increment.Entries> entries, long bytes) {}
 
     private final ExecutorService pool = Executors.newFixedThreadPool(
-            THREADS,
-            new ThreadFactoryBuilder()
-                    .setDaemon(true)
-                    .setNameFormat("backup-read-%d")
-                    .build());
+            THREADS, Thread.ofPlatform().daemon().name("backup-read-", 0).factory());
     private final Deque<Read> reads = new ArrayDeque<>();
     private final Iterator<Increment> remaining;
     private final Progress progress;

@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import com.google.common.collect.Lists;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;
@@ -77,7 +76,7 @@ record Resumption(OpenChain chain, boolean extensible) {
     static Optional<Resumption> find(MemberDirectory directory, long clusterId) throws IOException {
         directory.requireMounted();
         Optional<Resumption> found = Optional.empty();
-        Iterator<Location> chains = Lists.reverse(directory.chains()).iterator();
+        Iterator<Location> chains = directory.chains().reversed().iterator();
         for (boolean newest = true; found.isEmpty() && chains.hasNext(); newest = false) {
             found = reopen(chains.next(), clusterId, newest);
         }
@@ -106,8 +105,7 @@ record Resumption(OpenChain chain, boolean extensible) {
         if (!lineage.recorded() && snapshotIndex == Long.MAX_VALUE) {
             return Optional.empty();
         }
-        for (Location file :
-                Lists.reverse(files.stream().filter(Increment::matches).toList())) {
+        for (Location file : files.stream().filter(Increment::matches).toList().reversed()) {
             Increment last = new Increment(file);
             try {
                 last.verify();

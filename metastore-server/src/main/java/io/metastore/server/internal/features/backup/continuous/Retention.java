@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import com.google.common.collect.Lists;
 import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;
@@ -70,8 +69,8 @@ final class Retention {
             List<Chain> older = chains.subList(0, i).stream()
                     .filter(chain -> !chain.directory().equals(open))
                     .toList();
-            for (Span span : Lists.reverse(chains.get(i).spans())) {
-                for (FullSnapshot base : Lists.reverse(span.snapshots())) {
+            for (Span span : chains.get(i).spans().reversed()) {
+                for (FullSnapshot base : span.snapshots().reversed()) {
                     if (base.millis() <= cutoffMillis) {
                         deleteBefore(base, span, older, own);
                         return;
@@ -134,12 +133,12 @@ final class Retention {
                 .forEach(obsolete::add);
         files.stream()
                 .filter(file -> Increment.matches(file)
-                        && file.name().compareTo(kept.get(0).file().name()) < 0)
+                        && file.name().compareTo(kept.getFirst().file().name()) < 0)
                 .forEach(obsolete::add);
 
         List<Location> heads = Overwrites.versions(Chain.HEAD, files);
         String keptHead = Chain.markerOf(
-                        span.directory(), Chain.HEAD, kept.get(0).sequence())
+                        span.directory(), Chain.HEAD, kept.getFirst().sequence())
                 .name();
         heads.stream()
                 .limit(Math.max(0, heads.size() - 1))
@@ -148,7 +147,7 @@ final class Retention {
 
         // A delayed upload can also recreate the increment just before the kept ones.
         String keptRestart = Chain.markerOf(
-                        span.directory(), Chain.RESUMED, kept.get(0).sequence() - 1)
+                        span.directory(), Chain.RESUMED, kept.getFirst().sequence() - 1)
                 .name();
         Overwrites.versions(Chain.RESUMED, files).stream()
                 .filter(marker -> marker.name().compareTo(keptRestart) < 0)

@@ -17,7 +17,7 @@ record Span(
         Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log, Position first, InSync times) {
 
     static Span of(Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log) throws IOException {
-        Position first = log.atIndex(snapshots.get(0).index());
+        Position first = log.atIndex(snapshots.getFirst().index());
         long from =
                 Math.max(first.millis(), periodFrom(log, first, first.millis()).from());
         return new Span(directory, lineage, snapshots, log, first, new InSync(from, log.confirmedUntil()));
@@ -54,7 +54,7 @@ record Span(
 
     /** The newest snapshot at or before a restorable position. */
     FullSnapshot baseOf(Position position) {
-        return Lists.reverse(snapshots).stream()
+        return snapshots.reversed().stream()
                 .filter(snapshot -> snapshot.index() <= position.index())
                 .findFirst()
                 .orElseThrow();

@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import com.google.common.collect.Lists;
 import io.metastore.server.internal.features.backup.Origin;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;
@@ -95,7 +94,7 @@ final class Timeline {
             List<Timeline> own = new ArrayList<>();
             for (Chain chain : ofMember) {
                 // Otherwise the chain was only partly created or deleted.
-                if (chain.hasSnapshot() || chain.lineage().recorded() || chain.equals(last(ofMember))) {
+                if (chain.hasSnapshot() || chain.lineage().recorded() || chain.equals(ofMember.getLast())) {
                     addToMember(chain, own);
                 }
             }
@@ -106,32 +105,28 @@ final class Timeline {
 
     private static void addToMember(Chain chain, List<Timeline> parts) throws IOException {
         Timeline next = new Timeline(chain);
-        for (Timeline part : Lists.reverse(parts)) {
+        for (Timeline part : parts.reversed()) {
             boolean inherited = part.hasLineage(chain.lineage().id());
             Match match = part.match(next, inherited ? MAX_CLOCK_SKEW_MILLIS : 0);
             // Earlier releases recorded only that both chains come from one data directory.
-            boolean follows = inherited || (!chain.lineage().recorded() && part.equals(last(parts)));
+            boolean follows = inherited || (!chain.lineage().recorded() && part.equals(parts.getLast()));
             if (match == Match.SAME || (follows && match == Match.POSSIBLE)) {
                 part.add(next);
                 return;
             }
         }
         if (!parts.isEmpty()) {
-            next.rolledBackFrom(last(parts));
+            next.rolledBackFrom(parts.getLast());
         }
         parts.add(next);
     }
 
     private void rolledBackFrom(Timeline previous) throws IOException {
-        Position start = ranges().get(0).start();
-        long parent = last(previous.chains).lineage().id();
+        Position start = ranges().getFirst().start();
+        long parent = previous.chains.getLast().lineage().id();
         origin = Optional.of(new Origin(start.index(), start.term(), start.revision(), start.millis(), parent));
         Position shared = previous.atIndex(start.index());
         forksAtOrigin = shared != null && shared.term() == start.term() && shared.agreesWith(start);
-    }
-
-    private static <T> T last(List<T> list) {
-        return list.get(list.size() - 1);
     }
 
     private void add(Timeline part) {
@@ -246,7 +241,7 @@ final class Timeline {
                 .filter(other ->
                         origin.isPresent() && other.hasLineage(origin.get().parent()))
                 .toList();
-        return named.size() == 1 ? Optional.of(named.get(0)) : Optional.empty();
+        return named.size() == 1 ? Optional.of(named.getFirst()) : Optional.empty();
     }
 
     /** The last revision that this timeline is known to share with its parent, or 0. */
@@ -261,7 +256,7 @@ final class Timeline {
 
     /** Names this timeline even if others are added or removed. Any of its lineages does. */
     String id() {
-        return HexFormat.of().toHexDigits(last(chains).lineage().id());
+        return HexFormat.of().toHexDigits(chains.getLast().lineage().id());
     }
 
     private long beganMillis() {
@@ -280,7 +275,7 @@ final class Timeline {
     }
 
     long clusterId() {
-        return chains.get(0).ranges().get(0).clusterId();
+        return chains.getFirst().ranges().getFirst().clusterId();
     }
 
     List<Span> spans() {

@@ -43,7 +43,7 @@ record UndoPlanner(long revision, KeyRange keys, Path scratchParent, Progress pr
             });
             if (!firstChange.isEmpty()) {
                 Key key = Key.of(firstChange.get(1).getKey());
-                check.compare(key, revision - 1, firstChange.get(0));
+                check.compare(key, revision - 1, firstChange.getFirst());
                 check.compare(key, revision, firstChange.get(1));
             }
             if (store.compactedRevision() <= last) {

@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import com.google.common.collect.Lists;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -128,7 +127,7 @@ final class Upkeep {
             for (Chain chain : chains) {
                 corrupt.addAll(chain.corruptFiles());
                 for (LogRange range : chain.ranges()) {
-                    suspect.add(Lists.reverse(range.increments()).get(0).file());
+                    suspect.add(range.increments().getLast().file());
                 }
             }
             verifyNext = false;
@@ -157,7 +156,7 @@ final class Upkeep {
     /** The timeline of the latest chain with increments, up to the one that this process opened last. */
     private @Nullable Timeline ownTimeline(List<Chain> chains) throws IOException {
         List<Timeline> timelines = Timeline.group(chains, Set.of());
-        for (Chain chain : Lists.reverse(chains)) {
+        for (Chain chain : chains.reversed()) {
             for (Timeline timeline : timelines) {
                 if (timeline.chains().contains(chain)
                         && (lastOpen == null || chain.directory().name().compareTo(lastOpen.name()) <= 0)) {
@@ -186,8 +185,8 @@ final class Upkeep {
             // The revisions before the first intact snapshot are lost too, unless retention deleted them.
             if (!chain.problems().isEmpty() && !chain.spans().isEmpty()) {
                 missing.add(Range.closedOpen(
-                        chain.ranges().get(0).start().revision(),
-                        chain.spans().get(0).first().revision()));
+                        chain.ranges().getFirst().start().revision(),
+                        chain.spans().getFirst().first().revision()));
             }
         }
         Consumer<Span> cover = span -> missing.remove(
@@ -204,7 +203,7 @@ final class Upkeep {
 
     /** Records which chains are of this cluster, before retention deletes the common entries that prove it. */
     private void linkPeers(Timeline own) {
-        Lineage lineage = own.chains().get(own.chains().size() - 1).lineage();
+        Lineage lineage = own.chains().getLast().lineage();
         visitPeers(own, peer -> {
             Location link = directory.path().resolve(lineage.linkTo(peer.lineage()));
             if (!link.exists()) {

@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.backup.s3;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.metastore.server.config.S3Config;
 import java.io.IOException;
 import java.net.URI;
@@ -31,11 +30,7 @@ final class S3Clients {
 
     private static ScheduledThreadPoolExecutor timer() {
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
-                2,
-                new ThreadFactoryBuilder()
-                        .setDaemon(true)
-                        .setNameFormat("backup-timeout-%d")
-                        .build());
+                2, Thread.ofPlatform().daemon().name("backup-timeout-", 0).factory());
         timer.setRemoveOnCancelPolicy(true);
         timer.setKeepAliveTime(10, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);

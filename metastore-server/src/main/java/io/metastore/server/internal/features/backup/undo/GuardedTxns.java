@@ -27,7 +27,7 @@ record GuardedTxns(CommandClient client) {
         }
         try {
             if (txns.size() == 1) {
-                return List.of(resultOf(send(txns.get(0))));
+                return List.of(resultOf(send(txns.getFirst())));
             }
             TxnRequest.Builder all = TxnRequest.newBuilder();
             txns.forEach(txn -> all.addSuccess(RequestOp.newBuilder().setRequestTxn(txn)));

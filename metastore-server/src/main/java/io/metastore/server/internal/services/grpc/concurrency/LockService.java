@@ -49,7 +49,7 @@ public final class LockService extends LockGrpc.LockImplBase {
         return self.txn(enqueue(name, key, lease)).thenCompose(queued -> {
             long ownRevision = createRevision(queued);
             List<KeyValue> owner = queued.getResponses(1).getResponseRange().getKvsList();
-            if (owner.isEmpty() || owner.get(0).getCreateRevision() == ownRevision) {
+            if (owner.isEmpty() || owner.getFirst().getCreateRevision() == ownRevision) {
                 return CompletableFuture.completedFuture(response(queued.getHeader(), key));
             }
             return await(self, waiter, new QueueKey(name, key, ownRevision));

@@ -307,7 +307,7 @@ public final class BootstrapDriver implements AutoCloseable {
      */
     public RunningDriver watch(StateMachine state, Bootstrap bootstrap, Seat seat, boolean restored, boolean forced)
             throws IOException, StartException {
-        TimelineDriver history = new TimelineDriver(data, state, bootstrap, restored, forced);
+        TimelineDriver timeline = new TimelineDriver(data, state, bootstrap, restored, forced);
         boolean alone = bootstrap.founders().size() == 1;
         // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
         boolean empty = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
@@ -325,8 +325,8 @@ public final class BootstrapDriver implements AutoCloseable {
                 seat.members(),
                 PeerUrlFile.in(config.dataDir(), seat.identity()).soleFounder());
         RelatedClusters related = new RelatedClusters(
-                flags, seat.former(), history.isRestored(), RelatedClusters.founderToCall(flags, seat, known));
-        return new RunningDriver(flags, data, state, seat, related, start, history, PollLoop.timeout(config));
+                flags, seat.former(), timeline.isRestored(), RelatedClusters.founderToCall(flags, seat, known));
+        return new RunningDriver(flags, data, state, seat, related, start, timeline, PollLoop.timeout(config));
     }
 
     /**

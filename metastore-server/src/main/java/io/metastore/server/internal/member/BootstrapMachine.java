@@ -479,7 +479,7 @@ class BootstrapMachine implements PollLoop.Rules {
     }
 
     private static boolean isSameServer(MemberReport first, MemberReport second) {
-        return first.hasHistoryOf(second)
+        return first.hasTimelineOf(second)
                 && first.responder().equals(second.responder())
                 && first.members().equals(second.members());
     }

@@ -77,18 +77,19 @@ public final class ClusterPeers {
             throws IOException {
         long self = seat.identity().memberId();
         MemberStore members = state.members();
-        TimelineDriver history = exits.history();
+        TimelineDriver timeline = exits.timeline();
         PeerUrlFile file = PeerUrlFile.in(config.dataDir(), seat.identity());
         List<Member> stored = forced ? List.of() : file.members();
         // The flags of a forced cluster may still name the old one.
-        List<Member> contacts = history.isForced() || !seat.former().isEmpty() ? stored : contactsOf(bootstrap, stored);
+        List<Member> contacts =
+                timeline.isForced() || !seat.former().isEmpty() ? stored : contactsOf(bootstrap, stored);
         // If m3 joins m1 after m1 has dropped m2 by a force, m3 replays a list that has m2. It must not dial m2, which
         // may run on as another cluster.
         boolean joining = exits.isJoining() && contacts.stream().anyMatch(contact -> contact.id() != self);
         BooleanSupplier listIsOwn = () -> caughtUp.isDone()
                 || !(joining
-                        || history.precedesForce()
-                        || (!history.isRestored()
+                        || timeline.precedesForce()
+                        || (!timeline.isRestored()
                                 && seat.former().stream().anyMatch(member -> !members.wasRemoved(member.id()))));
 
         // The list can lag behind the log until the member has caught up. The flags may name members that are long
@@ -327,8 +328,8 @@ public final class ClusterPeers {
         }
 
         @Override
-        public @Nullable TimelineClaim history() {
-            return exits.history().claimForHandshake();
+        public @Nullable TimelineClaim timeline() {
+            return exits.timeline().claimForHandshake();
         }
 
         @Override
@@ -347,8 +348,8 @@ public final class ClusterPeers {
         }
 
         @Override
-        public void servedInOtherHistory(long reporter) {
-            exits.dataLoss().servedInOtherHistory(reporter);
+        public void servedInOtherTimeline(long reporter) {
+            exits.dataLoss().servedInOtherTimeline(reporter);
         }
 
         @Override

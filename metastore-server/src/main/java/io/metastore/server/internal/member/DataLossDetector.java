@@ -89,8 +89,8 @@ public final class DataLossDetector {
         return served;
     }
 
-    /** A member that started empty has lost that history. A restored or forced one has left it on purpose. */
-    void servedInOtherHistory(long reporter) {
+    /** A member that started empty has lost that timeline. A restored or forced one has left it on purpose. */
+    void servedInOtherTimeline(long reporter) {
         if (firstStart) {
             var _ = isRemembered(reporter);
         }

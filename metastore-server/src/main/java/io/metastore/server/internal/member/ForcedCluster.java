@@ -33,11 +33,11 @@ public final class ForcedCluster {
     /**
      * Appends the change to the log, before Raft starts.
      *
-     * @param history the commands that give the new history its ID
+     * @param timeline the commands that give the new timeline its ID
      * @throws RaftStartException if its files are corrupt or empty
      */
     public static void force(
-            RaftConfig raft, DataDirectory data, Seat seat, ReplicatedStateMachine machine, List<Command> history)
+            RaftConfig raft, DataDirectory data, Seat seat, ReplicatedStateMachine machine, List<Command> timeline)
             throws StartException, RaftStartException, IOException {
         long self = raft.memberId();
         boolean hasNewId = !Identity.read(data).equals(seat.identity());
@@ -45,7 +45,7 @@ public final class ForcedCluster {
         new ClusterKeyFile(data.directory()).delete();
         // An older release must refuse the directory before its log has a command that it cannot read.
         Identity.read(data).write(data, Math.max(Identity.levelOf(data), FeatureLevel.REVISION_GAPS));
-        byte[] entry = CommandCodec.encode(self, 0, commands(seat, hasNewId, history, Instant.now()));
+        byte[] entry = CommandCodec.encode(self, 0, commands(seat, hasNewId, timeline, Instant.now()));
         SoleVoter.force(raft, machine, ByteBuffer.wrap(entry));
         if (hasNewId) {
             seat.identity().write(data, Identity.levelOf(data));
@@ -66,7 +66,7 @@ public final class ForcedCluster {
     }
 
     /** Every force skips revisions, because even the directory of a sole voter can be an older copy. */
-    static List<Command> commands(Seat seat, boolean hasNewId, List<Command> history, Instant now) {
+    static List<Command> commands(Seat seat, boolean hasNewId, List<Command> timeline, Instant now) {
         long self = seat.identity().memberId();
         List<Command> commands = new ArrayList<>();
         if (hasNewId) {
@@ -78,7 +78,7 @@ public final class ForcedCluster {
         if (seat.place() instanceof Seat.Forced forced) {
             commands.add(new Command.UpdateMember(self, Bootstrap.texts(forced.newUrls())));
         }
-        commands.addAll(history);
+        commands.addAll(timeline);
         commands.add(Command.SkipRevisions.at(now, 0));
         return commands;
     }

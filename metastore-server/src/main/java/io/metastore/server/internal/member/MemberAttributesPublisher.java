@@ -49,12 +49,12 @@ public final class MemberAttributesPublisher {
         this.closing = closing;
     }
 
-    /** Commits the member list of a new cluster, in one entry with its history ID. */
-    public void bootstrap(List<Member> initialMembers, List<Command> history)
+    /** Commits the member list of a new cluster, in one entry with its timeline ID. */
+    public void bootstrap(List<Member> initialMembers, List<Command> timeline)
             throws StartException, InterruptedException {
         if (members.members().isEmpty() && members.removed().isEmpty() && !initialMembers.isEmpty()) {
             List<Command> commands = new ArrayList<>(List.of(new Command.FoundCluster(initialMembers)));
-            commands.addAll(history);
+            commands.addAll(timeline);
             agree(commands);
         }
     }

@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * MembersResponse} documents the fields.
  *
  * @param members its member list; empty until it has applied one
- * @param history null until it is committed, and below feature level 4
+ * @param timeline null until it is committed, and below feature level 4
  */
 record MemberReport(
         MembersResponse message,
         Member responder,
         List<Member> members,
-        @Nullable TimelineClaim history) {
+        @Nullable TimelineClaim timeline) {
 
     static MemberReport of(MembersResponse message) {
         return new MemberReport(
@@ -161,17 +161,17 @@ record MemberReport(
     }
 
     /** True unless the reports show a difference. Below feature level 4, only the former members show a force. */
-    boolean hasHistoryOf(MemberReport other) {
-        return isOfHistory(other.clusterId(), other.history)
+    boolean hasTimelineOf(MemberReport other) {
+        return isOfTimeline(other.clusterId(), other.timeline)
                 && dropped(other).isEmpty()
                 && other.dropped(this).isEmpty();
     }
 
     /** @param committed null if unknown */
-    boolean isOfHistory(long cluster, @Nullable TimelineClaim committed) {
+    boolean isOfTimeline(long cluster, @Nullable TimelineClaim committed) {
         return clusterId() == cluster
-                && (history == null
+                && (timeline == null
                         || committed == null
-                        || history.history().getId() == committed.history().getId());
+                        || timeline.history().getId() == committed.history().getId());
     }
 }

@@ -81,7 +81,7 @@ class Placement implements PollLoop.Rules {
     private record Witnesses(List<URI> listed, long index, Set<Long> peers, AtomicBoolean dialed) {}
 
     /**
-     * @param stored the directory's cluster ID, history, members and applied index, with this server as the responder
+     * @param stored the directory's cluster ID, timeline, members and applied index, with this server as the responder
      * @param storedUrlsIndex see {@link PeerUrlFile#index}
      * @param process a random number other than 0
      */
@@ -159,7 +159,7 @@ class Placement implements PollLoop.Rules {
                 ? all
                 : Callers.vouchedBy(ClusterPeers.union(stored.members(), flags.initial()), all);
         MemberReport newest = responses.values().stream()
-                .filter(peer -> stored.hasHistoryOf(peer) && !peer.urlsOf(self).isEmpty())
+                .filter(peer -> stored.hasTimelineOf(peer) && !peer.urlsOf(self).isEmpty())
                 .filter(peer -> !peer.isOlderThan(stored))
                 .filter(peer -> peer.appliedIndex() >= storedUrlsIndex)
                 .max(Comparator.comparingLong(MemberReport::appliedIndex))
@@ -238,7 +238,7 @@ class Placement implements PollLoop.Rules {
                 .anyMatch(peer -> peer.getValue().serving()
                         && !peer.getValue().isOlderThan(newest)
                         && peer.getValue().find(self).isEmpty()
-                        && stored.hasHistoryOf(peer.getValue())
+                        && stored.hasTimelineOf(peer.getValue())
                         && PeerUrls.overlap(
                                 List.of(peer.getKey()),
                                 peer.getValue().urlsOf(peer.getValue().id())));
@@ -253,7 +253,7 @@ class Placement implements PollLoop.Rules {
         Set<Long> peers = new HashSet<>();
         responses.values().forEach(peer -> {
             List<URI> theirs = (peer.members().isEmpty() ? stored : peer).urlsOf(self);
-            if (stored.hasHistoryOf(peer) && peer.id() != self && PeerUrls.overlap(theirs, listed)) {
+            if (stored.hasTimelineOf(peer) && peer.id() != self && PeerUrls.overlap(theirs, listed)) {
                 peers.add(peer.id());
             }
         });
@@ -274,7 +274,7 @@ class Placement implements PollLoop.Rules {
             if (!from.isEmpty()
                     && peer.waitsForPlace()
                     && peer.id() != self
-                    && stored.hasHistoryOf(peer)
+                    && stored.hasTimelineOf(peer)
                     && !newest.isOlderThan(peer)
                     && newest.urlsOf(peer.id()).contains(url)) {
                 handshakes.put(
@@ -285,7 +285,7 @@ class Placement implements PollLoop.Rules {
                                 peer.id(),
                                 from,
                                 false,
-                                stored.history(),
+                                stored.timeline(),
                                 stored.appliedIndex(),
                                 url,
                                 0,
@@ -315,7 +315,7 @@ class Placement implements PollLoop.Rules {
     }
 
     private boolean anyServes(Map<URI, MemberReport> responses) {
-        return responses.values().stream().anyMatch(peer -> stored.hasHistoryOf(peer) && peer.serving());
+        return responses.values().stream().anyMatch(peer -> stored.hasTimelineOf(peer) && peer.serving());
     }
 
     /** Counts running voters, and not whether they serve: that lags behind every loss and election of a leader. */
@@ -332,7 +332,7 @@ class Placement implements PollLoop.Rules {
     /** If m2 responds at B but does not claim B, no peer dials it there, so it does not count as running. */
     private boolean runsAs(Member member, URI polledUrl, MemberReport response) {
         return !response.waitsForPlace()
-                && stored.hasHistoryOf(response)
+                && stored.hasTimelineOf(response)
                 && response.id() == member.id()
                 && PeerUrls.overlap(List.of(polledUrl), response.urls());
     }
@@ -350,7 +350,7 @@ class Placement implements PollLoop.Rules {
         return responses.entrySet().stream()
                 .filter(peer -> !peer.getValue().waitsForPlace()
                         && peer.getValue().id() == self
-                        && stored.hasHistoryOf(peer.getValue())
+                        && stored.hasTimelineOf(peer.getValue())
                         && peer.getValue().urls().contains(peer.getKey()))
                 .map(Map.Entry::getKey)
                 .findFirst();
@@ -365,8 +365,8 @@ class Placement implements PollLoop.Rules {
         MemberReport own = stored.with(message -> message.setResponder(here.toProto()));
         List<String> running = responses.stream()
                 .filter(peer -> !isThisProcess(peer))
-                .filter(peer ->
-                        own.hasHistoryOf(peer) || (!peer.provisional() && RelatedClusters.areRelated(flags, own, peer)))
+                .filter(peer -> own.hasTimelineOf(peer)
+                        || (!peer.provisional() && RelatedClusters.areRelated(flags, own, peer)))
                 .map(peer -> peer.responder().name())
                 .distinct()
                 .collect(Collectors.toCollection(ArrayList::new));

@@ -69,7 +69,7 @@ public final class PlacementDriver {
         this.identity = decision.bootstrap().identity();
         this.forced = decision.forced();
         long self = identity.memberId();
-        // Even an outdated mark counts: a force that has not seen the removal changes the history.
+        // Even an outdated mark counts: a force that has not seen the removal changes the timeline.
         boolean removed = state.members().wasRemoved(self) || Files.exists(StopMark.REMOVED.fileIn(data));
         this.advertised = config.advertisePeerUrls().equals(UNSET) ? List.of() : config.advertisePeerUrls();
 

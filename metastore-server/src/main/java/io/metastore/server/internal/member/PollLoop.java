@@ -62,7 +62,7 @@ public final class PollLoop {
 
         /** Called on an event loop, with the handshake of a caller, which is then refused. */
         default void dialed(PeerHeaders caller, long now) {
-            called(caller.history() == null || !caller.history().isEmpty() ? caller.fromUrls() : List.of(), now);
+            called(caller.timeline() == null || !caller.timeline().isEmpty() ? caller.fromUrls() : List.of(), now);
         }
     }
 

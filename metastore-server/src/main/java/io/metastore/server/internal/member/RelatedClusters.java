@@ -54,7 +54,7 @@ class RelatedClusters {
     private static final Comparator<MemberReport> ORDER = Comparator.<MemberReport>comparingInt(
                     report -> report.members().size())
             .thenComparing(
-                    report -> report.history() == null ? "" : report.history().encode())
+                    report -> report.timeline() == null ? "" : report.timeline().encode())
             .thenComparingLong(MemberReport::clusterId);
 
     private final BootstrapFlags flags;
@@ -104,7 +104,7 @@ class RelatedClusters {
         return founder;
     }
 
-    /** Reports a server of another cluster or history that has called, or has responded at a member's URL. */
+    /** Reports a server of another cluster or timeline that has called, or has responded at a member's URL. */
     void met(List<URI> urls, long now) {
         callers.add(urls, now);
     }
@@ -254,7 +254,7 @@ class RelatedClusters {
                 .map(Map.Entry::getValue)
                 .filter(peer -> !peer.waitsForCluster())
                 .toList();
-        if (reached.stream().anyMatch(other -> !own.hasHistoryOf(other) && isAtSameUrls(own, other))) {
+        if (reached.stream().anyMatch(other -> !own.hasTimelineOf(other) && isAtSameUrls(own, other))) {
             return Optional.empty(); // this is a copy, which the configuration's clients do not reach
         }
         for (MemberReport other : keyless ? reached : List.<MemberReport>of()) {
@@ -263,7 +263,7 @@ class RelatedClusters {
                         "a cluster without keys, but " + other.responder() + " has data of the same configuration"));
             }
         }
-        boolean serves = hasServed || reached.stream().anyMatch(peer -> own.hasHistoryOf(peer) && peer.serving());
+        boolean serves = hasServed || reached.stream().anyMatch(peer -> own.hasTimelineOf(peer) && peer.serving());
         return reached.stream()
                 .filter(other -> other.serving() && areRelated(flags, own, other))
                 .flatMap(related -> decide(own, serves, related).stream())
@@ -275,7 +275,7 @@ class RelatedClusters {
         MemberReport placed =
                 other.members().isEmpty() ? other.with(message -> message.addMembers(message.getResponder())) : other;
         return !other.provisional()
-                && other.history() != null
+                && other.timeline() != null
                 && !other.waitsForPlace()
                 && areRelated(flags, own, placed);
     }
@@ -303,11 +303,11 @@ class RelatedClusters {
     }
 
     /**
-     * Whether two members have different histories, and clients can reach either. A copy that runs at other URLs is not related
+     * Whether two members have different timelines, and clients can reach either. A copy that runs at other URLs is not related
      * to its original.
      */
     static boolean areRelated(BootstrapFlags flags, MemberReport own, MemberReport other) {
-        if (own.hasHistoryOf(other) || !own.runsAtItsUrls() || !other.runsAtItsUrls()) {
+        if (own.hasTimelineOf(other) || !own.runsAtItsUrls() || !other.runsAtItsUrls()) {
             return false;
         }
         if ((isRestored(own) && succeeds(own, other)) || (isRestored(other) && succeeds(other, own))) {
@@ -321,7 +321,7 @@ class RelatedClusters {
     }
 
     private static boolean isRestored(MemberReport report) {
-        TimelineClaim claim = report.history();
+        TimelineClaim claim = report.timeline();
         return claim != null && claim.history().getRestoredRevision() != 0;
     }
 
@@ -346,13 +346,13 @@ class RelatedClusters {
      * but is neither.
      */
     private static boolean stemsFromItsFlags(MemberReport cluster) {
-        TimelineClaim history = cluster.history();
+        TimelineClaim timeline = cluster.timeline();
         boolean joined = cluster.initial().stream()
                 .noneMatch(member -> member.name().equals(cluster.responder().name()));
         return hasMemberAtInitialUrl(cluster)
                 || (joined
-                        && history != null
-                        && history.history().getForcedFrom() == 0
+                        && timeline != null
+                        && timeline.history().getForcedFrom() == 0
                         && cluster.clusterId() == BootstrapFlags.clusterIdOf(cluster.initial()));
     }
 

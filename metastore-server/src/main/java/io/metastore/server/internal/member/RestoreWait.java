@@ -35,7 +35,7 @@ record RestoreWait(MemberReport stored, BootstrapStep run, long process) impleme
                         PeerUrls.overlap(List.of(peer.getKey()), peer.getValue().urls()))
                 .map(Map.Entry::getValue)
                 .filter(peer ->
-                        !stored.hasHistoryOf(peer) && !peer.provisional() && RelatedClusters.succeeds(stored, peer))
+                        !stored.hasTimelineOf(peer) && !peer.provisional() && RelatedClusters.succeeds(stored, peer))
                 .toList();
         Set<Long> running = old.stream().map(MemberReport::id).collect(Collectors.toSet());
         // A quorum without a leader will soon have one.

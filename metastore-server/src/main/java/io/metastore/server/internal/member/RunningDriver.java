@@ -55,7 +55,7 @@ public final class RunningDriver {
     private final boolean foundedAlone;
     private final DataDirectory data;
     private final StateMachine state;
-    private final TimelineDriver history;
+    private final TimelineDriver timeline;
     private final DataLossDetector dataLoss;
     private final Duration pollTimeout;
     private final CompletableFuture<StartException> exit = new CompletableFuture<>();
@@ -89,14 +89,14 @@ public final class RunningDriver {
             Seat seat,
             RelatedClusters related,
             Start start,
-            TimelineDriver history,
+            TimelineDriver timeline,
             Duration pollTimeout) {
         this.flags = flags;
         this.start = start;
         this.foundedAlone = seat.identity().wasFoundedAloneBy(seat.identity().memberId());
         this.data = data;
         this.state = state;
-        this.history = history;
+        this.timeline = timeline;
         this.pollTimeout = pollTimeout;
         this.machine = new RunningMachine(flags, seat, rules, related, new Host(), PollLoop::now);
         this.dataLoss = new DataLossDetector(
@@ -109,15 +109,15 @@ public final class RunningDriver {
                         rules.lostData(seat.identity().memberId(), start.empty && (start.alone || flags.automatic()))));
     }
 
-    public TimelineDriver history() {
-        return history;
+    public TimelineDriver timeline() {
+        return timeline;
     }
 
     public DataLossDetector dataLoss() {
         return dataLoss;
     }
 
-    /** Completes with the reason when the member has lost its data, or its peers have another history. */
+    /** Completes with the reason when the member has lost its data, or its peers have another timeline. */
     public CompletableFuture<StartException> exit() {
         return exit;
     }
@@ -284,13 +284,13 @@ public final class RunningDriver {
         }
 
         @Override
-        public @Nullable TimelineClaim history() {
-            return history.claim();
+        public @Nullable TimelineClaim timeline() {
+            return timeline.claim();
         }
 
         @Override
         public boolean isEmptyFounder() {
-            return history.isEmptyFounder();
+            return timeline.isEmptyFounder();
         }
 
         @Override
@@ -335,10 +335,10 @@ public final class RunningDriver {
         }
 
         @Override
-        public Set<Long> peersWithOtherHistory() {
+        public Set<Long> peersWithOtherTimeline() {
             PeerNetwork peers = running().replica.peers();
-            // A stale URL of a connected member can lead to another history.
-            return peers.peersWithOtherHistory().stream()
+            // A stale URL of a connected member can lead to another timeline.
+            return peers.peersWithOtherTimeline().stream()
                     .filter(peer -> !peers.isConnected(peer))
                     .collect(Collectors.toSet());
         }

@@ -30,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  *
  * In state          It                 When
  * any               exits as removed   a member of its own cluster confirms that
- * any               exits              so many voters have another history that it can never have a quorum. If it has
+ * any               exits              so many voters have another timeline that it can never have a quorum. If it has
  *                                      data, provisional voters do not count, because they give way
  * any               exits              a peer knows that it has served, but its data does not; or its leader lacks
  *                                      writes that it has applied. The host reports both (see {@link StopRules})
  * before CAUGHT_UP  exits as a copy    it has no leader, and another process serves as this member at its peer URL
- * any               exits              it gives way to a related cluster; without a history, only from CAUGHT_UP
+ * any               exits              it gives way to a related cluster; without a timeline, only from CAUGHT_UP
  * from CAUGHT_UP    refuses writes     its cluster and a related one both serve
- * from CAUGHT_UP    exits, or refuses  it is the only voter, but its history has a member that it has never known
+ * from CAUGHT_UP    exits, or refuses  it is the only voter, but its timeline has a member that it has never known
  *                   writes
  * </pre>
  */
@@ -68,7 +68,7 @@ class RunningMachine {
 
         /** Null below feature level 4. */
         @Nullable
-        TimelineClaim history();
+        TimelineClaim timeline();
 
         /** Whether this is an initial member that has received nothing from its cluster. */
         boolean isEmptyFounder();
@@ -86,8 +86,8 @@ class RunningMachine {
         /** The voters of the Raft configuration. */
         Set<Long> voters();
 
-        /** The unconnected members at whose URLs a server with another history runs. */
-        Set<Long> peersWithOtherHistory();
+        /** The unconnected members at whose URLs a server with another timeline runs. */
+        Set<Long> peersWithOtherTimeline();
 
         Map<URI, MembersResponse> ask(Poll poll) throws InterruptedException;
 
@@ -95,10 +95,10 @@ class RunningMachine {
 
         void refuseWrites(RefuseWrites step);
 
-        /** A member of this cluster and history, at this URL, has reported this member's removal. */
+        /** A member of this cluster and timeline, at this URL, has reported this member's removal. */
         void removedBy(URI url);
 
-        /** The server at this URL has reported this member's removal, but is not of its cluster and history. */
+        /** The server at this URL has reported this member's removal, but is not of its cluster and timeline. */
         void ignoreRemovalBy(URI url);
 
         /** This member has data, and stays although a provisional cluster runs at the URLs of its voters. */
@@ -186,7 +186,7 @@ class RunningMachine {
                 .addAllFormerMembers(MemberReport.encode(seat.former()))
                 .addAllSoleFounder(MemberReport.encode(related.founder()))
                 .setAppliedIndex(host.appliedIndex())
-                .setHistory(MemberReport.encode(host.history()))
+                .setHistory(MemberReport.encode(host.timeline()))
                 .setNoData(host.isEmptyFounder())
                 .setProvisional(hasReached(State.CAUGHT_UP) && (!host.hasStoredKey() || host.hasJustFoundedAlone()))
                 .build());
@@ -205,7 +205,7 @@ class RunningMachine {
 
     // Events
 
-    /** A handshake or a poll has shown a server of another cluster or history. Does not block. */
+    /** A handshake or a poll has shown a server of another cluster or timeline. Does not block. */
     void metOtherCluster(List<URI> urls) {
         related.met(urls, clock.getAsLong());
     }
@@ -224,10 +224,10 @@ class RunningMachine {
                 && seat.former().stream().anyMatch(member -> member.id() == caller.from())) {
             reachedByDroppedMember = true;
         }
-        TimelineClaim own = host.history();
+        TimelineClaim own = host.timeline();
         if (caller.to() == seat.identity().memberId()
                 && own != null
-                && own.equals(caller.history())
+                && own.equals(caller.timeline())
                 && isUnknownToSoleVoter(caller.from())) {
             metOtherCluster(caller.fromUrls());
         }
@@ -279,7 +279,7 @@ class RunningMachine {
         return isComparisonDue()
                 || mayBeDuplicate()
                 || !reporters.isEmpty()
-                || !host.peersWithOtherHistory().isEmpty();
+                || !host.peersWithOtherTimeline().isEmpty();
     }
 
     /** Sends the polls that are due, and acts on the responses. */
@@ -331,15 +331,15 @@ class RunningMachine {
     private void countVoters() throws InterruptedException {
         Set<Long> voters = host.voters();
         List<Long> others =
-                host.peersWithOtherHistory().stream().filter(voters::contains).toList();
-        Optional<Exit> exit = rules.outvoted(host.history(), voters.size(), others);
+                host.peersWithOtherTimeline().stream().filter(voters::contains).toList();
+        Optional<Exit> exit = rules.outvoted(host.timeline(), voters.size(), others);
         MemberReport own = describe(knownMembers());
         // If m2 and m3 have founded an empty cluster, m1 stays with its data and they give way. They do so only if m1
-        // can show them a committed history.
-        if (exit.isPresent() && hasData() && own.history() != null) {
+        // can show them a committed timeline.
+        if (exit.isPresent() && hasData() && own.timeline() != null) {
             Map<URI, MemberReport> reports = ask(
                     others.stream().flatMap(voter -> own.urlsOf(voter).stream()).toList());
-            exit = rules.outvoted(host.history(), voters.size(), rules.established(others, own, reports));
+            exit = rules.outvoted(host.timeline(), voters.size(), rules.established(others, own, reports));
             if (exit.isEmpty()
                     && reports.values().stream().anyMatch(report -> report.provisional() && report.serving())) {
                 host.outlastProvisionalCluster();
@@ -354,10 +354,10 @@ class RunningMachine {
 
     // Related clusters
 
-    /** A member that has no history yet loses nothing by waiting until it has caught up. */
+    /** A member that has no timeline yet loses nothing by waiting until it has caught up. */
     private boolean isComparisonDue() {
-        TimelineClaim history = host.history();
-        return (hasReached(State.CAUGHT_UP) || (history != null && history.committed()))
+        TimelineClaim timeline = host.timeline();
+        return (hasReached(State.CAUGHT_UP) || (timeline != null && timeline.committed()))
                 && related.hasSuspects(knownMembers(), clock.getAsLong());
     }
 

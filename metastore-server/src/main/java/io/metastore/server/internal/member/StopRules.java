@@ -16,7 +16,7 @@ class StopRules {
 
     /**
      * Whether to believe a server that has reported this member's removal. It must run at a URL in this member's list,
-     * because any server can be dialed by mistake. It must also have the same history: if m2 was forced, it has dropped
+     * because any server can be dialed by mistake. It must also have the same timeline: if m2 was forced, it has dropped
      * m1, but m1 is still a member of the old cluster.
      *
      * @param own this member's description
@@ -25,7 +25,7 @@ class StopRules {
     boolean confirmsRemoval(MemberReport own, URI url, MemberReport reporter) {
 
         return BootstrapFlags.urlsOf(own.members()).contains(url)
-                && own.hasHistoryOf(reporter)
+                && own.hasTimelineOf(reporter)
                 && !reporter.members().isEmpty()
                 && reporter.find(own.id()).isEmpty();
     }
@@ -39,7 +39,7 @@ class StopRules {
      */
     Optional<Exit> duplicated(MemberReport own, URI url, MemberReport response) {
         boolean original = response.serving()
-                && own.hasHistoryOf(response)
+                && own.hasTimelineOf(response)
                 && response.id() == own.id()
                 && response.urls().contains(url);
         return original
@@ -82,7 +82,7 @@ class StopRules {
      * @param peer a server whose ID m1 has never known
      */
     Optional<BootstrapStep> outgrown(MemberReport own, boolean young, MemberReport peer) {
-        if (own.history() == null || !own.history().equals(peer.history()) || own.clusterId() != peer.clusterId()) {
+        if (own.timeline() == null || !own.timeline().equals(peer.timeline()) || own.clusterId() != peer.clusterId()) {
             return Optional.empty();
         }
         String has = "an older copy of its data, from before " + peer.responder() + " joined";
@@ -97,7 +97,7 @@ class StopRules {
                 : Optional.empty();
     }
 
-    /** @param others the voters at whose URLs a server with another history runs */
+    /** @param others the voters at whose URLs a server with another timeline runs */
     Optional<Exit> outvoted(@Nullable TimelineClaim own, int voters, List<Long> others) {
         return others.isEmpty() || voters - others.size() > voters / 2
                 ? Optional.empty()
@@ -112,7 +112,7 @@ class StopRules {
     }
 
     /**
-     * The voters with another history that will not give way. For m1, m2 counts if it responds and its cluster is not
+     * The voters with another timeline that will not give way. For m1, m2 counts if it responds and its cluster is not
      * provisional. If m2 is silent or waits to join, it may have given way already.
      */
     List<Long> established(List<Long> others, MemberReport own, Map<URI, MemberReport> reports) {

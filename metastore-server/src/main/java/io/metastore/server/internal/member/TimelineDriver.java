@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects {@link TimelineKeeper} to the state, the log, the history file and the peers. Thread-safe. */
+/** Connects {@link TimelineKeeper} to the state, the log, the timeline file and the peers. Thread-safe. */
 public final class TimelineDriver {
     public static final Duration INTERVAL = Duration.ofMillis(100);
     private static final Logger LOG = LoggerFactory.getLogger(TimelineDriver.class);
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
-    /** A new history has its ID in the first entry with commands. Only entries of failed elections precede it. */
+    /** A new timeline has its ID in the first entry with commands. Only entries of failed elections precede it. */
     private static final int SCANNED_ENTRIES = 64;
 
     private final StateMachine state;
@@ -83,19 +83,19 @@ public final class TimelineDriver {
         return now == null ? null : now.withDigest(digest);
     }
 
-    /** Whether this history began with a force. */
+    /** Whether this timeline began with a force. */
     public boolean isForced() {
         TimelineClaim now = claim();
         return now != null && now.history().getForcedFrom() != 0;
     }
 
-    /** Whether this history began with a restore. */
+    /** Whether this timeline began with a restore. */
     public boolean isRestored() {
         TimelineClaim now = claim();
         return now != null && now.history().getRestoredRevision() != 0;
     }
 
-    /** Whether the state has not reached the force that began this history, so that it lists the members of the old cluster. */
+    /** Whether the state has not reached the force that began this timeline, so that it lists the members of the old cluster. */
     boolean precedesForce() {
         return precedesForce(state, claim());
     }
@@ -118,7 +118,7 @@ public final class TimelineDriver {
         keeper.store();
     }
 
-    /** The commands that give a forced cluster its own history. */
+    /** The commands that give a forced cluster its own timeline. */
     public List<Command> forcingCommands() {
         return keeper.forced().map(TimelineDriver::proposalOf).stream().toList();
     }
@@ -128,7 +128,7 @@ public final class TimelineDriver {
         return keeper.founding().map(TimelineDriver::proposalOf).stream().toList();
     }
 
-    /** Stores the committed history ID. Call it once the member has applied all committed entries, and before it serves. */
+    /** Stores the committed timeline ID. Call it once the member has applied all committed entries, and before it serves. */
     public void caughtUp(Replica replica) throws IOException {
         keeper.caughtUp();
         follow(replica);
@@ -159,7 +159,7 @@ public final class TimelineDriver {
 
     private void follow(Replica replica) throws IOException {
         if (keeper.follow(() -> firstInLog(replica))) {
-            replica.peers().historyChanged();
+            replica.peers().timelineChanged();
         }
     }
 
@@ -181,7 +181,7 @@ public final class TimelineDriver {
     }
 
     /**
-     * Gives an upgraded cluster its history ID. If m1 has data from below level 4, its state can lack an ID that m2 has.
+     * Gives an upgraded cluster its timeline ID. If m1 has data from below level 4, its state can lack an ID that m2 has.
      * So m1 asks its peers first, and repeats their ID instead of choosing a second one.
      */
     private void propose(Replica replica) throws ExecutionException, InterruptedException {
@@ -197,14 +197,14 @@ public final class TimelineDriver {
         if (keeper.mustPropose()) {
             Command command = known.history().isPresent()
                     ? new Command.MergeLevels(known.toRecord())
-                    : proposalOf(keeper.newHistory(1, 0));
+                    : proposalOf(keeper.newTimeline(1, 0));
             var _ = replica.proposer().submitTogether(List.of(command)).get();
         }
     }
 
-    private static Command proposalOf(History history) {
+    private static Command proposalOf(History timeline) {
         return new Command.MergeLevels(
-                LevelRecord.newBuilder().setHistory(history).build());
+                LevelRecord.newBuilder().setHistory(timeline).build());
     }
 
     private record Host(StateMachine state, long self, TimelineFile file) implements TimelineKeeper.Host {

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which {@link TimelineClaim} this member presents and stores, and which history ID it proposes. All I/O goes
+ * Decides which {@link TimelineClaim} this member presents and stores, and which timeline ID it proposes. All I/O goes
  * through the {@link Host}, so that a simulation can run it. {@link TimelineDriver} runs it in a server. Thread-safe.
  */
 class TimelineKeeper {
@@ -28,18 +28,18 @@ class TimelineKeeper {
 
         long epochSeconds();
 
-        /** Durably replaces the history file, or deletes it for null. */
+        /** Durably replaces the timeline file, or deletes it for null. */
         void write(@Nullable TimelineClaim claim) throws IOException;
     }
 
     /**
      * The applied level record.
      *
-     * @param history null until one is committed
+     * @param timeline null until one is committed
      * @param clusterAtLevel whether the cluster has feature level 4
      * @param directoryAtLevel false if this member's profile says that its directory is below that level
      */
-    record Applied(@Nullable History history, boolean clusterAtLevel, boolean directoryAtLevel) {}
+    record Applied(@Nullable History timeline, boolean clusterAtLevel, boolean directoryAtLevel) {}
 
     /**
      * The kind of this start.
@@ -48,11 +48,11 @@ class TimelineKeeper {
      * @param empty whether it has neither voted nor applied an entry
      * @param directoryAtLevel whether its directory is marked with feature level 4
      * @param restored whether this is the first start after a restore
-     * @param forces whether this start forces a new cluster, which begins a history of its own
+     * @param forces whether this start forces a new cluster, which begins a timeline of its own
      */
     record Start(boolean founder, boolean empty, boolean directoryAtLevel, boolean restored, boolean forces) {
 
-        /** Below level 4 the history file can be stale, because a release that ignores it may have run here. */
+        /** Below level 4 the timeline file can be stale, because a release that ignores it may have run here. */
         boolean hasValidFile() {
             return directoryAtLevel && !empty;
         }
@@ -71,7 +71,7 @@ class TimelineKeeper {
     /** The content of the file. Written under this object's lock. */
     private volatile @Nullable TimelineClaim stored;
 
-    /** @param inFile the content of the history file; null unless {@link Start#hasValidFile} */
+    /** @param inFile the content of the timeline file; null unless {@link Start#hasValidFile} */
     TimelineKeeper(Host host, Start start, @Nullable TimelineClaim inFile) {
         this.host = host;
         this.founder = start.founder;
@@ -88,12 +88,12 @@ class TimelineKeeper {
     }
 
     private History successor() {
-        History known = Objects.requireNonNullElse(host.applied().history, History.getDefaultInstance());
+        History known = Objects.requireNonNullElse(host.applied().timeline, History.getDefaultInstance());
         if (initial != null && initial.history().getGeneration() > known.getGeneration()) {
             known = initial.history();
         }
         // The time also exceeds the generation of an entry that is not applied yet.
-        return newHistory(Math.max(known.getGeneration() + 1, host.epochSeconds()), 0).toBuilder()
+        return newTimeline(Math.max(known.getGeneration() + 1, host.epochSeconds()), 0).toBuilder()
                 .setForcedFrom(TimelineClaim.firstId(known))
                 .build();
     }
@@ -104,7 +104,7 @@ class TimelineKeeper {
         return claim;
     }
 
-    /** Whether this is an initial member whose log has no history ID yet. */
+    /** Whether this is an initial member whose log has no timeline ID yet. */
     boolean isEmptyFounder() {
         TimelineClaim now = claim;
         return founder && now != null && now.isEmpty();
@@ -120,29 +120,29 @@ class TimelineKeeper {
 
     // Proposals
 
-    /** The history that the force of this start begins. */
+    /** The timeline that the force of this start begins. */
     Optional<History> forced() {
         return Optional.ofNullable(forced);
     }
 
-    /** The history to propose in a member's first entries. If m1 and m2 each propose one, the first in the log wins. */
+    /** The timeline to propose in a member's first entries. If m1 and m2 each propose one, the first in the log wins. */
     Optional<History> founding() {
         TimelineClaim now = claim;
-        if (now == null || now.committed() || host.isJoining() || !lacksHistory()) {
+        if (now == null || now.committed() || host.isJoining() || !lacksTimeline()) {
             return Optional.empty();
         }
         // No client has written yet, so a higher revision is that of a snapshot from a restored leader.
         long revision = host.revision();
         long restoredRevision = Math.max(now.history().getRestoredRevision(), revision > 1 ? revision : 0);
-        return Optional.of(newHistory(1, restoredRevision));
+        return Optional.of(newTimeline(1, restoredRevision));
     }
 
-    /** Whether the cluster has risen to level 4 from data that has no history ID, so that this member must propose one. */
+    /** Whether the cluster has risen to level 4 from data that has no timeline ID, so that this member must propose one. */
     boolean mustPropose() {
-        return caughtUp && lacksHistory();
+        return caughtUp && lacksTimeline();
     }
 
-    final History newHistory(long generation, long restoredRevision) {
+    final History newTimeline(long generation, long restoredRevision) {
         return History.newBuilder()
                 .setId(host.randomId())
                 .setGeneration(generation)
@@ -159,13 +159,13 @@ class TimelineKeeper {
 
     /** Whether there is nothing to follow or propose. Does not block. */
     boolean isSettled() {
-        return caughtUp ? Objects.equals(stored, committedClaim()) && !lacksHistory() : !isPending();
+        return caughtUp ? Objects.equals(stored, committedClaim()) && !lacksTimeline() : !isPending();
     }
 
     /**
      * Updates the claim and the file. Returns whether the claim has changed.
      *
-     * @param firstInLog finds the first history ID among the entries that are not applied yet
+     * @param firstInLog finds the first timeline ID among the entries that are not applied yet
      */
     synchronized boolean follow(Supplier<Optional<History>> firstInLog) throws IOException {
         if (caughtUp) {
@@ -176,11 +176,11 @@ class TimelineKeeper {
             return false;
         }
         if (!founder && first.history().getRestoredRevision() == 0) {
-            // If m2 joins m1 after m1 was forced, it first replays the history ID from before the force. It can wait
+            // If m2 joins m1 after m1 was forced, it first replays the timeline ID from before the force. It can wait
             // until it has caught up, because it is no voter yet.
             return false;
         }
-        History applied = host.applied().history;
+        History applied = host.applied().timeline;
         if (applied != null) {
             return adopt(new TimelineClaim(applied, true));
         }
@@ -207,7 +207,7 @@ class TimelineKeeper {
     /** A directory below level 4 makes no claim, because its next start would not trust the file. */
     private @Nullable TimelineClaim committedClaim() {
         Applied applied = host.applied();
-        return applied.history != null && applied.directoryAtLevel ? new TimelineClaim(applied.history, true) : null;
+        return applied.timeline != null && applied.directoryAtLevel ? new TimelineClaim(applied.timeline, true) : null;
     }
 
     private boolean isPending() {
@@ -215,8 +215,8 @@ class TimelineKeeper {
         return now != null && !now.committed();
     }
 
-    private boolean lacksHistory() {
+    private boolean lacksTimeline() {
         Applied applied = host.applied();
-        return applied.history == null && applied.clusterAtLevel;
+        return applied.timeline == null && applied.clusterAtLevel;
     }
 }

@@ -7,7 +7,7 @@
  *       JoinRule} decides and {@code JoinRequests} acts.
  *   <li>Members and copies: {@code Placement} and {@code Seating} decide, and {@code PlacementDriver} acts.
  *   <li>Forcing a new cluster: {@code ForcedCluster}.
- *   <li>History IDs: {@code TimelineKeeper} decides and {@code TimelineDriver} acts.
+ *   <li>Timeline IDs: {@code TimelineKeeper} decides and {@code TimelineDriver} acts.
  *   <li>Exiting and refusing writes: {@code RunningMachine} decides with {@code StopRules} and {@code RelatedClusters}, and
  *       {@code RunningDriver} acts.
  * </ul>
@@ -16,7 +16,7 @@
  *
  * <p>{@code startup} runs the phases of a start and connects all components. {@code metrics} binds them to metric names.
  *
- * <p>The code says "history" for what the manual calls a timeline. {@code docs/internals/membership.md} explains how
+ * <p>Stored and wire names say "history" for a timeline. {@code docs/internals/membership.md} explains how
  * the rules work together.
  */
 @NullMarked

@@ -47,11 +47,11 @@ class DataLossDetectorTest {
     void peerOfAnotherHistoryStopsAnEmptyMemberButNotARestoredOne() {
         DataLossDetector restored =
                 new DataLossDetector(store, false, false, false, clock::get, losses::incrementAndGet);
-        restored.servedInOtherHistory(2);
+        restored.servedInOtherTimeline(2);
         assertThat(restored.serves()).isTrue();
 
         DataLossDetector empty = newDetector(false, false);
-        empty.servedInOtherHistory(2);
+        empty.servedInOtherTimeline(2);
         assertThat(empty.serves()).isFalse();
         assertThat(losses).hasValue(1);
     }

@@ -38,7 +38,7 @@ final class SimulatedHost implements RunningMachine.Host {
     }
 
     @Override
-    public TimelineClaim history() {
+    public TimelineClaim timeline() {
         return pod.process.history.keeper.claim();
     }
 
@@ -79,7 +79,7 @@ final class SimulatedHost implements RunningMachine.Host {
     }
 
     @Override
-    public Set<Long> peersWithOtherHistory() {
+    public Set<Long> peersWithOtherTimeline() {
         return pod.process.otherHistories.stream()
                 .filter(id -> !SimulatedRaft.reaches(pod, id))
                 .collect(Collectors.toSet());

@@ -219,7 +219,7 @@ final class SimulatedNetwork {
             caller.process.machine.reportedRemoved(url);
         } else if (kind != Handshake.Kind.OTHER && caller.runs()) {
             caller.process.machine.metOtherCluster(List.of(url));
-            if (kind == Handshake.Kind.OTHER_HISTORY) {
+            if (kind == Handshake.Kind.OTHER_TIMELINE) {
                 caller.process.otherHistories.add(member);
             }
         }
@@ -328,7 +328,7 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public TimelineClaim history() {
+        public TimelineClaim timeline() {
             return pod.process.history.keeper.claim();
         }
 
@@ -353,7 +353,7 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public void servedInOtherHistory(long reporter) {
+        public void servedInOtherTimeline(long reporter) {
             if (pod.process.startedEmpty) {
                 var unused = remembersServing(reporter);
             }

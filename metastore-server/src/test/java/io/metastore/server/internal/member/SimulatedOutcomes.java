@@ -140,7 +140,7 @@ final class SimulatedOutcomes {
 
     private static boolean hasTheOnlyKeys(SimulatedPod pod, SimulatedPod empty) {
         return empty.volume.writes().isEmpty()
-                && hasOtherHistory(empty, pod)
+                && hasOtherTimeline(empty, pod)
                 && !pod.volume.writes().isEmpty();
     }
 
@@ -150,7 +150,7 @@ final class SimulatedOutcomes {
                 && other.volume.log.historyId() != pod.volume.log.historyId();
     }
 
-    private static boolean hasOtherHistory(SimulatedPod pod, SimulatedPod other) {
+    private static boolean hasOtherTimeline(SimulatedPod pod, SimulatedPod other) {
         return other.runs()
                 && other.namespace.equals(pod.namespace)
                 && other.volume.log != null

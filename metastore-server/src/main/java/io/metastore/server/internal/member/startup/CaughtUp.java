@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * its name, client URLs and profile.
  *
  * <p>On disk, in addition to {@link Prepared}: {@code member/new} is deleted, the log has this member's own entries, and
- * {@code member/history} may name the committed history. A joining member has written this release's feature level to
+ * {@code member/history} may name the committed timeline. A joining member has written this release's feature level to
  * {@code member/identity}.
  */
 final class CaughtUp {
@@ -60,7 +60,7 @@ final class CaughtUp {
         CaughtUp phase = new CaughtUp(prepared);
         phase.awaitReady();
         phase.enterMemberList();
-        prepared.identified().history().caughtUp(prepared.replica());
+        prepared.identified().timeline().caughtUp(prepared.replica());
         prepared.context().caughtUp().complete(null);
         return phase;
     }
@@ -91,9 +91,9 @@ final class CaughtUp {
             // An initial member catches up by publishing its attributes, as etcd does at every start.
             await(raft.reads().catchUp(), StartupCondition.COMMITTED_ENTRIES);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
-            if (identified.history().foundingCommands().isEmpty()) {
+            if (identified.timeline().foundingCommands().isEmpty()) {
                 // Before publishing can make it a voter, or raise the level.
-                identified.history().caughtUp(replica);
+                identified.timeline().caughtUp(replica);
             }
         }
         context.catchUpGuard().disarm();
@@ -103,12 +103,12 @@ final class CaughtUp {
     /** Commits the initial members of a new cluster, and then this member's attributes and profile. */
     private void enterMemberList() throws StartException, IOException, InterruptedException {
         Identified identified = prepared.identified();
-        TimelineDriver history = identified.history();
-        publisher().bootstrap(identified.cluster().effective().founders(), history.foundingCommands());
+        TimelineDriver timeline = identified.timeline();
+        publisher().bootstrap(identified.cluster().effective().founders(), timeline.foundingCommands());
         List<Command> restored = revisionSkip();
         List<Command> profile = new ArrayList<>(prepared.levels().admit());
-        profile.addAll(history.foundingCommands()); // after the profile, which sets the level that they need
-        profile.addAll(restored); // not before the history, which names the restored revision
+        profile.addAll(timeline.foundingCommands()); // after the profile, which sets the level that they need
+        profile.addAll(restored); // not before the timeline, which names the restored revision
         publish(context.config().advertiseClientUrls(), profile);
     }
 
@@ -132,7 +132,7 @@ final class CaughtUp {
         int initialMembers = context.config().initialCluster().peerUrlsByName().size();
         // After a removal or a force, the operator means the cluster to be smaller.
         boolean hasShrunk = !replica.state().members().removed().isEmpty()
-                || prepared.identified().history().isForced();
+                || prepared.identified().timeline().isForced();
         boolean waits = marks.isOnlyCopy() && context.host().backup() != null && initialMembers > 1 && !hasShrunk;
         for (long polls = 1; waits && replica.raft().isSoleVoter(); polls++) {
             if (context.closing().isDone()) {
@@ -184,7 +184,7 @@ final class CaughtUp {
         }
     }
 
-    /** Waits without a timeout, until the condition holds or the member is closed, removed, too small, or has lost data or another history. */
+    /** Waits without a timeout, until the condition holds or the member is closed, removed, too small, or has lost data or another timeline. */
     private void await(CompletableFuture<Void> done, StartupCondition awaited)
             throws IOException, ExecutionException, InterruptedException, StartException {
         CompletableFuture<Void> removal = context.removal();

@@ -86,7 +86,7 @@ record Identified(
 
         // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
         locked.decision().bootstrap().store(data, state.appliedIndex());
-        exits.history().store();
+        exits.timeline().store();
         if (locked.dialer().requiresSecret()) {
             data.marks().noteRequiresSecret(true);
         }
@@ -121,7 +121,7 @@ record Identified(
         StartContext context = locked.context();
         RunningDriver exits = locked.driver()
                 .watch(state, cluster.effective(), cluster.seat(), LevelServices.isRestored(state), cluster.forced());
-        exits.history().restoredFrom(Origin.digestIn(locked.data().directory().resolve("member")));
+        exits.timeline().restoredFrom(Origin.digestIn(locked.data().directory().resolve("member")));
         var _ = exits.exit().thenAccept(context.exit()::complete);
         var unusedRemoval = exits.removal().thenRun(context::removed);
         return exits;
@@ -157,7 +157,7 @@ record Identified(
         return cluster.identity().memberId();
     }
 
-    TimelineDriver history() {
-        return exits.history();
+    TimelineDriver timeline() {
+        return exits.timeline();
     }
 }

@@ -56,7 +56,7 @@ final class ReplicaTasks {
         GuardedWorker exitWorker = threads.worker("other-cluster");
         threads.repeat(RunningDriver.INTERVAL, () -> exits.tick(exitWorker));
         GuardedWorker identityWorker = threads.worker("history");
-        threads.repeat(TimelineDriver.INTERVAL, () -> exits.history().tick(replica, identityWorker));
+        threads.repeat(TimelineDriver.INTERVAL, () -> exits.timeline().tick(replica, identityWorker));
         SecretTls secret = dialer.secret();
         if (secret != null) {
             SecretKeeper keeper = new SecretKeeper(context.config(), secret, dialer, marks, replica);

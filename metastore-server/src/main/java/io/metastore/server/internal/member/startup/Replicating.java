@@ -127,8 +127,8 @@ record Replicating(Identified identified, Replica replica) {
         // Even when forced, a member that began with peers and has no committed entry must not bootstrap alone.
         RaftConfig raftConfig = raftConfig(context, data, cluster.configured(), peers);
         if (cluster.forced()) {
-            List<Command> history = identified.history().forcingCommands();
-            ForcedCluster.force(raftConfig, data, cluster.seat(), applier, history);
+            List<Command> timeline = identified.timeline().forcingCommands();
+            ForcedCluster.force(raftConfig, data, cluster.seat(), applier, timeline);
         }
         data.marks().noteForce(config.forceNewCluster());
         return raftConfig;

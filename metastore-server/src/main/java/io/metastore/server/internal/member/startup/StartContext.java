@@ -90,7 +90,7 @@ final class StartContext {
         return removal;
     }
 
-    /** Completes when the member has lost its data, or its peers have another history. */
+    /** Completes when the member has lost its data, or its peers have another timeline. */
     CompletableFuture<StartException> exit() {
         return exit;
     }

@@ -56,8 +56,8 @@ public interface ClusterView {
         return List.of();
     }
 
-    /** This member's history; null below feature level 4. */
-    default @Nullable TimelineClaim history() {
+    /** This member's timeline; null below feature level 4. */
+    default @Nullable TimelineClaim timeline() {
         return null;
     }
 
@@ -89,11 +89,11 @@ public interface ClusterView {
         return true;
     }
 
-    /** Reports a server that a handshake, in either direction, has shown to be of another cluster or history. */
+    /** Reports a server that a handshake, in either direction, has shown to be of another cluster or timeline. */
     default void metOtherCluster(List<URI> urls) {}
 
-    /** Passes on the same report from a peer with another history. */
-    default void servedInOtherHistory(long reporter) {}
+    /** Passes on the same report from a peer with another timeline. */
+    default void servedInOtherTimeline(long reporter) {}
 
     /** Returns a member's name for the log, or an empty string if it is unknown. */
     default String nameOf(long member) {

@@ -46,7 +46,7 @@ public class Handshake {
     /** The reasons for a closed connection that a caller acts on. */
     public enum Kind {
         REMOVED,
-        OTHER_HISTORY,
+        OTHER_TIMELINE,
         OTHER_CLUSTER,
         OTHER
     }
@@ -76,7 +76,7 @@ public class Handshake {
             return Kind.OTHER;
         }
         if (description.startsWith(TimelineGate.MISMATCH)) {
-            return Kind.OTHER_HISTORY;
+            return Kind.OTHER_TIMELINE;
         }
         return description.startsWith(CLUSTER_MISMATCH) ? Kind.OTHER_CLUSTER : Kind.OTHER;
     }
@@ -104,7 +104,7 @@ public class Handshake {
                 member,
                 urls,
                 cluster.hasServed(member),
-                cluster.history(),
+                cluster.timeline(),
                 appliedIndex,
                 dialed,
                 cluster.storedIndexOf(member, dialed),
@@ -116,7 +116,7 @@ public class Handshake {
         if (caller == null) {
             return Status.INVALID_ARGUMENT.withDescription("missing or malformed peer headers");
         }
-        TimelineClaim theirs = caller.history();
+        TimelineClaim theirs = caller.timeline();
         if (!cluster.acceptsPeers(caller)) {
             return Status.UNAVAILABLE.withDescription("the server does not run as a member yet; see its log");
         }
@@ -124,9 +124,9 @@ public class Handshake {
             cluster.metOtherCluster(caller.fromUrls());
             return mismatch("%s: this is %x, not %x", CLUSTER_MISMATCH, clusterId, caller.clusterId());
         }
-        TimelineClaim own = cluster.history();
+        TimelineClaim own = cluster.timeline();
         if (TimelineClaim.relation(own, theirs) == TimelineClaim.Relation.OTHER) {
-            return refuseOtherHistory(caller, own);
+            return refuseOtherTimeline(caller, own);
         }
         if ((own == null || theirs == null) && cluster.wasDropped(caller.from())) {
             cluster.metOtherCluster(caller.fromUrls());
@@ -166,25 +166,25 @@ public class Handshake {
         return cluster.isAlone() && !cluster.wasRemoved(caller);
     }
 
-    private Status refuseOtherHistory(PeerHeaders caller, @Nullable TimelineClaim own) {
+    private Status refuseOtherTimeline(PeerHeaders caller, @Nullable TimelineClaim own) {
         cluster.metOtherCluster(caller.fromUrls());
         if (own != null && own.committed() && caller.to() == self && caller.toHasServed()) {
             // A sole initial member that has lost its data learns of it only from this caller.
-            cluster.servedInOtherHistory(caller.from());
+            cluster.servedInOtherTimeline(caller.from());
         }
         return mismatch(
                 "%s: member %x has %s, and member %x has %s; compare them with metastore inspect before you move either aside",
-                TimelineGate.MISMATCH, self, own, caller.from(), caller.history());
+                TimelineGate.MISMATCH, self, own, caller.from(), caller.timeline());
     }
 
     /**
      * Whether to report its removal to the caller. If m3 joins m1 after m1 has dropped m2 by a force, m3 replays that
-     * as a removal, although m2 is still a member in its own history. So m3 reports nothing to m2 until its own history
-     * is committed. It then reports to any caller of that history, even one that has dialed its predecessor at this
+     * as a removal, although m2 is still a member in its own timeline. So m3 reports nothing to m2 until its own timeline
+     * is committed. It then reports to any caller of that timeline, even one that has dialed its predecessor at this
      * address.
      */
     private boolean reportsRemovalTo(PeerHeaders caller, @Nullable TimelineClaim own) {
-        TimelineClaim theirs = caller.history();
+        TimelineClaim theirs = caller.timeline();
         if (!refused.contains(caller.from())) {
             return false;
         }

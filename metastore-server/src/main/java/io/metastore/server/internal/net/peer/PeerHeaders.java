@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fromUrls the caller's advertised URLs
  * @param toHasServed whether the caller knows that the recipient has served before
- * @param history the caller's; null below feature level 4
+ * @param timeline the caller's; null below feature level 4
  * @param appliedIndex the last log entry that the caller's member list includes
  * @param toUrl the URL that the caller has dialed; null from an old build
  * @param toUrlListedAt the log index as of which the caller's stored peer URLs have that one for the recipient; 0 if they do not
@@ -28,7 +28,7 @@ public record PeerHeaders(
         long to,
         List<URI> fromUrls,
         boolean toHasServed,
-        @Nullable TimelineClaim history,
+        @Nullable TimelineClaim timeline,
         long appliedIndex,
         @Nullable URI toUrl,
         long toUrlListedAt,
@@ -38,7 +38,7 @@ public record PeerHeaders(
     private static final Metadata.Key<String> TO = key("metastore-to");
     private static final Metadata.Key<String> FROM_URLS = key("metastore-from-urls");
     private static final Metadata.Key<String> TO_HAS_SERVED = key("metastore-to-has-served");
-    private static final Metadata.Key<String> HISTORY = key("metastore-history");
+    private static final Metadata.Key<String> TIMELINE = key("metastore-history");
     private static final Metadata.Key<String> DIGEST = key("metastore-restored-digest");
     private static final Metadata.Key<String> APPLIED_INDEX = key("metastore-applied-index");
     private static final Metadata.Key<String> TO_URL = key("metastore-to-url");
@@ -58,7 +58,7 @@ public record PeerHeaders(
 
     PeerHeaders with(KeyProof added) {
         return new PeerHeaders(
-                clusterId, from, to, fromUrls, toHasServed, history, appliedIndex, toUrl, toUrlListedAt, added);
+                clusterId, from, to, fromUrls, toHasServed, timeline, appliedIndex, toUrl, toUrlListedAt, added);
     }
 
     /** Whether the caller says that it has dialed one of these URLs. */
@@ -77,9 +77,9 @@ public record PeerHeaders(
         if (toHasServed) {
             metadata.put(TO_HAS_SERVED, "true");
         }
-        if (history != null) {
-            metadata.put(HISTORY, history.encode());
-            metadata.put(DIGEST, Long.toString(history.digest()));
+        if (timeline != null) {
+            metadata.put(TIMELINE, timeline.encode());
+            metadata.put(DIGEST, Long.toString(timeline.digest()));
         }
         metadata.put(APPLIED_INDEX, Long.toString(appliedIndex));
         if (toUrl != null) {
@@ -113,7 +113,7 @@ public record PeerHeaders(
                     TO,
                     FROM_URLS,
                     TO_HAS_SERVED,
-                    HISTORY,
+                    TIMELINE,
                     DIGEST,
                     APPLIED_INDEX,
                     TO_URL,
@@ -145,7 +145,7 @@ public record PeerHeaders(
                 }
                 parsed.add(uri);
             }
-            String history = metadata.get(HISTORY);
+            String timeline = metadata.get(TIMELINE);
             long digest = metadata.containsKey(DIGEST) ? Long.parseLong(metadata.get(DIGEST)) : 0;
             String appliedIndex = metadata.get(APPLIED_INDEX);
             String toUrl = metadata.get(TO_URL);
@@ -157,7 +157,7 @@ public record PeerHeaders(
                     Long.parseUnsignedLong(to, 16),
                     parsed,
                     metadata.containsKey(TO_HAS_SERVED),
-                    history == null ? null : TimelineClaim.decode(history).withDigest(digest),
+                    timeline == null ? null : TimelineClaim.decode(timeline).withDigest(digest),
                     appliedIndex == null ? 0 : Long.parseLong(appliedIndex),
                     toUrl == null ? null : new URI(toUrl),
                     listedAt == null ? 0 : Long.parseLong(listedAt),

@@ -54,10 +54,10 @@ final class PeerLink implements AutoCloseable {
         /** The server at this URL reported that this member was removed. */
         void removed(URI url);
 
-        /** The peer refused this member because of its history. */
-        void hasOtherHistory(long member);
+        /** The peer refused this member because of its timeline. */
+        void hasOtherTimeline(long member);
 
-        /** The server at this URL is of another cluster or history. */
+        /** The server at this URL is of another cluster or timeline. */
         void metOtherCluster(URI url);
     }
 
@@ -348,8 +348,8 @@ final class PeerLink implements AutoCloseable {
             lost(this, status, wasRefused);
             switch (Handshake.kindOf(status)) {
                 case REMOVED -> owner.removed(url);
-                case OTHER_HISTORY -> {
-                    owner.hasOtherHistory(member);
+                case OTHER_TIMELINE -> {
+                    owner.hasOtherTimeline(member);
                     owner.metOtherCluster(url);
                 }
                 case OTHER_CLUSTER -> owner.metOtherCluster(url);

@@ -71,7 +71,7 @@ final class PeerListener implements AutoCloseable {
     private final Target target;
     private final PeerDialer dialer;
     private final RejectedConnections rejected;
-    private final TimelineGate histories;
+    private final TimelineGate timelines;
     private final Map<InboundStream.Wire, Caller> streams = new ConcurrentHashMap<>();
     /** All framed connections, which gRPC's shutdown does not close. */
     private final ChannelGroup framed = new DefaultChannelGroup("framed", ImmediateEventExecutor.INSTANCE, true);
@@ -84,7 +84,7 @@ final class PeerListener implements AutoCloseable {
             Handshake handshake,
             long maxUnansweredBytes,
             ClusterView cluster,
-            TimelineGate histories,
+            TimelineGate timelines,
             PeerDialer dialer,
             Target target) {
         this.dialer = dialer;
@@ -99,7 +99,7 @@ final class PeerListener implements AutoCloseable {
         this.handshake = handshake;
         this.maxUnansweredBytes = maxUnansweredBytes;
         this.cluster = cluster;
-        this.histories = histories;
+        this.timelines = timelines;
         this.target = target;
     }
 
@@ -191,7 +191,7 @@ final class PeerListener implements AutoCloseable {
                 String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()),
                 verified);
         lastRefusals.remove(headers.from());
-        histories.connected(headers.from(), headers.history());
+        timelines.connected(headers.from(), headers.timeline());
         streams.put(wire, caller);
         target.connected(headers);
         wire.accept();
@@ -202,7 +202,7 @@ final class PeerListener implements AutoCloseable {
         Caller caller = streams.remove(wire);
         if (caller != null) {
             if (!hasStreamOf(caller.member())) {
-                histories.disconnected(caller.member());
+                timelines.disconnected(caller.member());
             }
             target.disconnected(caller);
         }
@@ -248,9 +248,9 @@ final class PeerListener implements AutoCloseable {
         }
     }
 
-    /** Closes the streams of the peers that turn out to have another history. Their next handshake is refused. */
-    void compareHistories() {
-        Set<Long> others = histories.compareAgain();
+    /** Closes the streams of the peers that turn out to have another timeline. Their next handshake is refused. */
+    void compareTimelines() {
+        Set<Long> others = timelines.compareAgain();
         streams.forEach((wire, caller) -> {
             if (others.contains(caller.member())) {
                 wire.close(Status.FAILED_PRECONDITION.withDescription(TimelineGate.MISMATCH));

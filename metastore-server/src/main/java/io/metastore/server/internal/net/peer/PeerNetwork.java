@@ -73,7 +73,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** The shared loop. */
     private final PeerLoop loop;
 
-    private final TimelineGate histories;
+    private final TimelineGate timelines;
     private final Handshake handshake;
     private final PeerListener listener;
     private final PeerAddresses addresses = new PeerAddresses();
@@ -86,7 +86,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private final LinkOwner owner = new LinkOwner();
     private volatile @Nullable Service raft;
     private final AtomicBoolean ticking = new AtomicBoolean();
-    private volatile boolean historyChanged;
+    private volatile boolean timelineChanged;
     private volatile boolean removed;
     /** Whether a member has connected to this process, which proves that the member's peer URLs lead here. */
     private volatile boolean called;
@@ -99,14 +99,14 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         this.cluster = cluster;
         this.loops = new PeerLoops(settings.threadPrefix(), cores);
         this.loop = loops.shared();
-        this.histories = new TimelineGate(cluster::history);
+        this.timelines = new TimelineGate(cluster::timeline);
         handlers.put(TimelineGate.ANNOUNCE, this::announced);
         this.handshake = new Handshake(settings.clusterId(), settings.memberId(), settings.advertised(), cluster);
         this.listener = new PeerListener(
                 handshake,
                 2 * PendingCalls.MAX_BYTES + settings.maxMessageBytes(),
                 cluster,
-                histories,
+                timelines,
                 settings.dialer(),
                 new Inbound());
     }
@@ -305,36 +305,36 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         }
     }
 
-    // History
+    // Timeline
 
-    /** Call after {@link ClusterView#history} has changed. */
-    public void historyChanged() {
-        historyChanged = true;
+    /** Call after {@link ClusterView#timeline} has changed. */
+    public void timelineChanged() {
+        timelineChanged = true;
         loop.execute(() -> {
-            listener.compareHistories();
+            listener.compareTimelines();
             links.forEach((member, link) -> link.onLoop(() -> announce(member)));
         });
     }
 
-    /** The running peers that have another history. */
-    public Set<Long> peersWithOtherHistory() {
-        return histories.others();
+    /** The running peers that have another timeline. */
+    public Set<Long> peersWithOtherTimeline() {
+        return timelines.others();
     }
 
     /** Runs on the link's event loop, so that the latest claim arrives last. A link that is down announces once it is up. */
     private void announce(long member) {
-        if (historyChanged && connectedFor(member) != null) {
-            TimelineClaim claim = cluster.history();
+        if (timelineChanged && connectedFor(member) != null) {
+            TimelineClaim claim = cluster.timeline();
             byte[] body = (claim == null ? "" : claim.encode()).getBytes(StandardCharsets.US_ASCII);
             var _ = call(member, TimelineGate.ANNOUNCE, body, settings.electionTimeout());
         }
     }
 
     private void announced(long from, byte[] body, Reply reply) {
-        histories.announced(
+        timelines.announced(
                 from, body.length == 0 ? null : TimelineClaim.decode(new String(body, StandardCharsets.US_ASCII)));
         reply.answered(Frame.EMPTY);
-        listener.compareHistories();
+        listener.compareTimelines();
     }
 
     // Calls
@@ -467,7 +467,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             Service service = raft;
             if (service == null) {
                 reply.failed(new PeerException(PeerException.Kind.UNKNOWN, "Raft has not started"));
-            } else if (!histories.allows(from.member(), method)) {
+            } else if (!timelines.allows(from.member(), method)) {
                 reply.failed(new PeerException(PeerException.Kind.UNKNOWN, "the caller lacks this member's history"));
             } else {
                 service.handle(from.connection(), method, body, reply);
@@ -563,8 +563,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         }
 
         @Override
-        public void hasOtherHistory(long member) {
-            histories.mismatched(member);
+        public void hasOtherTimeline(long member) {
+            timelines.mismatched(member);
         }
 
         @Override

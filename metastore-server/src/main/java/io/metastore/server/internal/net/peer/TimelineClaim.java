@@ -5,7 +5,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history that a member's data belongs to. A member below feature level 4 makes no claim, and accepts any.
+ * The timeline that a member's data belongs to. A member below feature level 4 makes no claim, and accepts any.
  *
  * @param history until it is committed, the ID is that of an entry in the member's log, or 0
  * @param committed false from a member's first start until it has stored the committed ID
@@ -23,7 +23,7 @@ public record TimelineClaim(History history, boolean committed, long digest) {
     /** How far a member can trust a peer. */
     enum Relation {
         SAME,
-        /** The peer has not received this history yet. It may follow, but must not request votes or send entries. */
+        /** The peer has not received this timeline yet. It may follow, but must not request votes or send entries. */
         UNPROVEN,
         OTHER
     }
@@ -51,12 +51,12 @@ public record TimelineClaim(History history, boolean committed, long digest) {
         if (own.digest != 0 && peer.digest != 0 && own.digest != peer.digest) {
             return Relation.OTHER;
         }
-        // A peer whose log lacks the committed ID cannot win an election in this history anyway.
+        // A peer whose log lacks the committed ID cannot win an election in this timeline anyway.
         boolean trusted = own.committed ? sameId : !own.knowsItsOrigin() || peer.knowsItsOrigin();
         return trusted ? Relation.SAME : Relation.UNPROVEN;
     }
 
-    /** The ID that a history had before it was first forced. */
+    /** The ID that a timeline had before it was first forced. */
     public static long firstId(History history) {
         return history.getForcedFrom() == 0 ? history.getId() : history.getForcedFrom();
     }
@@ -65,7 +65,7 @@ public record TimelineClaim(History history, boolean committed, long digest) {
         return committed || history.getRestoredRevision() > 0;
     }
 
-    /** Whether the member has neither restored data nor a log entry with a history ID. */
+    /** Whether the member has neither restored data nor a log entry with a timeline ID. */
     public boolean isEmpty() {
         return !knowsItsOrigin() && history.getId() == 0;
     }

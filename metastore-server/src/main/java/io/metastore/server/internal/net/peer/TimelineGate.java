@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Compares the peers' histories with this member's. Thread-safe. */
+/** Compares the peers' timelines with this member's. Thread-safe. */
 final class TimelineGate {
     /** The method by which a member reports a new claim on an open connection. */
     static final String ANNOUNCE = "History";
@@ -63,7 +63,7 @@ final class TimelineGate {
 
     /**
      * Compares the claims again after one has changed, and returns the peers to disconnect. A trusted peer never becomes
-     * unproven: of the members that found a cluster together, any can be the first to store the history ID.
+     * unproven: of the members that found a cluster together, any can be the first to store the timeline ID.
      */
     Set<Long> compareAgain() {
         Set<Long> others = new HashSet<>();
@@ -83,7 +83,7 @@ final class TimelineGate {
         return unproven.isEmpty() || !unproven.contains(member) || !CHANGING.contains(method);
     }
 
-    /** Records that the server at a member's URL has another history. A caller proves nothing: it may be a copy. */
+    /** Records that the server at a member's URL has another timeline. A caller proves nothing: it may be a copy. */
     void mismatched(long member) {
         if (mismatchNanos.size() >= MAX_MISMATCHES) {
             mismatchNanos.clear();
@@ -91,7 +91,7 @@ final class TimelineGate {
         mismatchNanos.put(member, System.nanoTime());
     }
 
-    /** The running peers that have another history. */
+    /** The running peers that have another timeline. */
     Set<Long> others() {
         if (mismatchNanos.isEmpty()) {
             return Set.of();

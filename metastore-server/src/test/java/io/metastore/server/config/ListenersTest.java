@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(10)
 class ListenersTest {
-    private static FrontDoor door(String... arguments) throws Exception {
+    private static ClientConfig clientConfig(String... arguments) throws Exception {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--advertise-client-urls=http://127.0.0.1:1");
         return ServerConfig.from(Options.of(Arguments.parse(all), Map.of())).front();
@@ -28,7 +28,7 @@ class ListenersTest {
 
     @Test
     void oneAddressServesBothSchemes() throws Exception {
-        assertThat(door(
+        assertThat(clientConfig(
                                 "--listen-client-urls=http://127.0.0.1:1,https://127.0.0.1:1,https://127.0.0.1:2",
                                 "--cert-file=c",
                                 "--key-file=k")
@@ -40,7 +40,7 @@ class ListenersTest {
 
     @Test
     void httpUrlsMakeTheOtherUrlsGrpcOnly() throws Exception {
-        assertThat(door(
+        assertThat(clientConfig(
                                 "--listen-client-urls=http://127.0.0.1:1",
                                 "--listen-client-http-urls=http://127.0.0.1:2",
                                 "--listen-metrics-urls=http://127.0.0.1:3")
@@ -53,7 +53,7 @@ class ListenersTest {
 
     @Test
     void unixUrlsAreFiles() throws Exception {
-        assertThat(door(
+        assertThat(clientConfig(
                                 "--listen-client-urls=unix://localhost:1,unixs:///run/m.sock,unix:///run/m.sock,http://127.0.0.1:1",
                                 "--cert-file=c",
                                 "--key-file=k")
@@ -78,7 +78,7 @@ class ListenersTest {
             --tls-min-version=TLS1.3 --tls-max-version=TLS1.2 | is greater than max version
             """)
     void rejectsInvalidListeners(String arguments, String reason) {
-        assertThatThrownBy(() -> door(arguments.split(" ")))
+        assertThatThrownBy(() -> clientConfig(arguments.split(" ")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(reason);
     }

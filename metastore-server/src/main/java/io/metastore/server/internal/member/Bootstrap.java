@@ -6,7 +6,7 @@ import io.metastore.internal.tls.Pem;
 import io.metastore.internal.tls.TlsFiles;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
-import io.metastore.server.config.PeerDoor;
+import io.metastore.server.config.PeerConfig;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.value.CertificateFiles;
 import io.metastore.server.config.value.UrlEquivalence;
@@ -183,7 +183,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /** Peers connect back to a joining member. It would wait forever if they all rejected its certificate. */
-    static void requireServerCertificate(PeerDoor peers) throws StartException {
+    static void requireServerCertificate(PeerConfig peers) throws StartException {
         CertificateFiles files = peers.tls().server();
         if (files == null
                 || peers.urls().stream().anyMatch(url -> url.getScheme().equals("http"))) {

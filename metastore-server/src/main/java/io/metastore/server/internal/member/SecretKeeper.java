@@ -2,7 +2,7 @@ package io.metastore.server.internal.member;
 
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.internal.tls.PeerSecrets;
-import io.metastore.server.config.PeerDoor;
+import io.metastore.server.config.PeerConfig;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.auth.SecretFiles;
@@ -57,7 +57,7 @@ public final class SecretKeeper {
      * @param given as for {@link #load}
      */
     public static void requireProofForAuto(ServerConfig config, @Nullable PeerSecrets given) throws StartException {
-        PeerDoor peers = config.peers();
+        PeerConfig peers = config.peers();
         if (config.initialCluster().automatic()
                 && given == null
                 && peers.secretFile() == null
@@ -81,7 +81,7 @@ public final class SecretKeeper {
         Path file = config.peers().secretFile();
         SecretTls tls;
         if (given != null && !config.peers().fitsSecret()) {
-            throw new IOException(PeerDoor.SECRET_CONFLICT);
+            throw new IOException(PeerConfig.SECRET_CONFLICT);
         }
         if (given != null) {
             tls = SecretTls.of(given);

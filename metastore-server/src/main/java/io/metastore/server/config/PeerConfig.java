@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
  * @param secretFile null without {@code --peer-secret-file}
  * @param leaderPriority this member's rank among its peers: a leader hands over to a healthy voter with a higher value
  */
-public record PeerDoor(
+public record PeerConfig(
         List<URI> urls, TlsConfig tls, @Nullable Path secretFile, int leaderPriority) {
 
     public static final String SECRET_CONFLICT =
             "a peer secret brings its own TLS: use neither --peer-cert-file nor --peer-auto-tls";
 
-    public PeerDoor {
+    public PeerConfig {
         urls = List.copyOf(urls);
     }
 
-    static PeerDoor from(TypedOptions typed, List<URI> urls, Path dataDir, int certYears) {
+    static PeerConfig from(TypedOptions typed, List<URI> urls, Path dataDir, int certYears) {
         Options options = typed.options();
         TlsConfig tls = isSelfSigned(options) ? selfSigned(options, urls, dataDir, certYears) : withFiles(typed);
         SecurityFlags.checkPeers(typed, isSelfSigned(options), hasCertificate(options));
@@ -39,12 +39,12 @@ public record PeerDoor(
                                         .formatted(url));
             }
         }
-        PeerDoor door = new PeerDoor(
+        PeerConfig peers = new PeerConfig(
                 urls, tls, secretFile, (int) typed.between(Flag.LEADER_PRIORITY, Integer.MIN_VALUE, Integer.MAX_VALUE));
-        if (secretFile != null && !door.fitsSecret()) {
+        if (secretFile != null && !peers.fitsSecret()) {
             typed.problems().add(SECRET_CONFLICT);
         }
-        return door;
+        return peers;
     }
 
     /** Whether every caller must present a trusted certificate. */
@@ -95,7 +95,7 @@ public record PeerDoor(
                 false);
     }
 
-    // FrontDoor reports errors in the next two settings, so they are dropped here.
+    // ClientConfig reports errors in the next two settings, so they are dropped here.
 
     private static List<String> cipherSuites(Options options) {
         return CipherSuites.parse(TlsOptions.list(options, Flag.CIPHER_SUITES), new ArrayList<>());

@@ -17,15 +17,15 @@ import java.util.stream.Stream;
  * @param httpUrls HTTP-only URLs; if any are set, the client URLs serve gRPC only
  * @param metricsUrls URLs that serve only metrics and health checks
  */
-public record FrontDoor(List<URI> clientUrls, List<URI> httpUrls, List<URI> metricsUrls, TlsConfig tls) {
+public record ClientConfig(List<URI> clientUrls, List<URI> httpUrls, List<URI> metricsUrls, TlsConfig tls) {
 
-    public FrontDoor {
+    public ClientConfig {
         clientUrls = List.copyOf(clientUrls);
         httpUrls = List.copyOf(httpUrls);
         metricsUrls = List.copyOf(metricsUrls);
     }
 
-    static FrontDoor from(TypedOptions typed, List<URI> clientUrls, Path dataDir, int certYears) {
+    static ClientConfig from(TypedOptions typed, List<URI> clientUrls, Path dataDir, int certYears) {
         Options options = typed.options();
         List<String> problems = typed.problems();
         List<URI> http = urls(options, Flag.LISTEN_CLIENT_HTTP_URLS, problems);
@@ -65,7 +65,7 @@ public record FrontDoor(List<URI> clientUrls, List<URI> httpUrls, List<URI> metr
                                         .formatted(url));
             }
         }
-        return new FrontDoor(clientUrls, http, metrics, tls);
+        return new ClientConfig(clientUrls, http, metrics, tls);
     }
 
     /** Returns the sockets to bind. An http and an https URL with the same address share one. */

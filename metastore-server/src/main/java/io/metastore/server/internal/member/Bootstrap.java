@@ -4,6 +4,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.internal.tls.ChainVerifier;
 import io.metastore.internal.tls.Pem;
 import io.metastore.internal.tls.TlsFiles;
+import io.metastore.raft.RaftSeed;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.PeerConfig;
@@ -20,12 +21,15 @@ import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.server.internal.replication.cluster.InitialMembers;
+import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -44,6 +48,8 @@ import org.slf4j.LoggerFactory;
  * @param contacts the peers to contact until the member list is known here
  */
 public record Bootstrap(Identity identity, List<Member> founders, List<Member> contacts) {
+    static final String REMOVED = "the member has been permanently removed from the cluster";
+
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
     /** How long to wait for peers to learn of a newly added member. */
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(2);
@@ -258,7 +264,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             }
         }
         if (!foreign.isEmpty()) {
-            throw new StartException(StopRules.belongToAnotherCluster(foreign));
+            throw new StartException(belongToAnotherCluster(foreign));
         }
     }
 
@@ -276,7 +282,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
 
     /** The error for a member that its cluster has removed. */
     public static StartException removed(@Nullable Throwable cause) {
-        return new StartException(Kind.REMOVED, StopRules.REMOVED, cause);
+        return new StartException(Kind.REMOVED, REMOVED, cause);
     }
 
     private static List<URI> others(InitialCluster cluster, List<URI> mine) {
@@ -288,5 +294,20 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
 
     public static List<String> texts(List<URI> urls) {
         return urls.stream().map(URI::toString).toList();
+    }
+
+    static String belongToAnotherCluster(Collection<URI> peers) {
+        return "cannot form a new cluster: the listed peers " + peers
+                + " belong to another cluster; join that cluster (add this member, and start it with"
+                + " --initial-cluster-state=existing), or stop those peers";
+    }
+
+    /**
+     * Whether no member has run on the directory since a restore or an import. Most releases raise its level at its first start, but
+     * level 3's restore raises it at once.
+     */
+    static boolean isUnusedRestore(DataDirectory data) throws IOException, StartException {
+        return Identity.levelOf(data) < FeatureLevel.PROFILES
+                || (Files.exists(data.raft().resolveSibling("restored-from")) && RaftSeed.isInFirstTerm(data.raft()));
     }
 }

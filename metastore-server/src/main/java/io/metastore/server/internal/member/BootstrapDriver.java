@@ -3,7 +3,6 @@ package io.metastore.server.internal.member;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.raft.RaftNode;
-import io.metastore.raft.RaftSeed;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.ServerConfig;
@@ -18,9 +17,7 @@ import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Resume;
 import io.metastore.server.internal.member.BootstrapStep.Start;
 import io.metastore.server.internal.net.peer.PeerDiscovery;
-import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.state.StateMachine;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
@@ -116,7 +113,7 @@ public final class BootstrapDriver implements AutoCloseable {
             return cluster;
         }
         Map<String, List<URI>> members = new LinkedHashMap<>(cluster.peerUrlsByName());
-        BootstrapFlags.urlsOf(disk.peers()).forEach(url -> members.put(url.getRawAuthority(), List.of(url)));
+        MemberLists.urlsOf(disk.peers()).forEach(url -> members.put(url.getRawAuthority(), List.of(url)));
         return new InitialCluster(members, cluster.token(), false, true);
     }
 
@@ -152,6 +149,10 @@ public final class BootstrapDriver implements AutoCloseable {
                 && !knowsPeers
                 && !config.joinExisting()
                 && flags.initial().size() == 1;
+    }
+
+    public BootstrapFlags flags() {
+        return flags;
     }
 
     /** The directory can be another after {@link #decide}. */
@@ -220,7 +221,7 @@ public final class BootstrapDriver implements AutoCloseable {
     private boolean peersWaitToFound(PollLoop loop) throws InterruptedException {
         Collection<MembersResponse> peers = PeerDiscovery.askAll(
                         loop.dialer(),
-                        BootstrapFlags.urlsOf(flags.otherInitialMembers()),
+                        MemberLists.urlsOf(flags.otherInitialMembers()),
                         MembersRequest.getDefaultInstance(),
                         PollLoop.timeout(config),
                         failure -> {})
@@ -251,16 +252,6 @@ public final class BootstrapDriver implements AutoCloseable {
         restore.run();
         data = DataDirectory.open(config.dataDir());
         return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), false);
-    }
-
-    /**
-     * Continues with the check that this server is the member that its directory names.
-     *
-     * @param restored whether this is the first start after a restore
-     */
-    public PlacementDriver placement(Decision decision, StateMachine state, boolean restored, Runnable onRemoved)
-            throws StartException {
-        return new PlacementDriver(config, flags, data, state, decision, restored, onRemoved);
     }
 
     private void warnOfIgnoredFlag() {
@@ -298,44 +289,6 @@ public final class BootstrapDriver implements AutoCloseable {
             LOG.info("no initial member has data; founding a new cluster");
         }
         return bootstrap;
-    }
-
-    /**
-     * Marks a member that is new to its peers, and starts watching for the reasons to stop the running member. Must run before peers can connect.
-     *
-     * @param restored whether this is the first start after a restore
-     */
-    public RunningDriver watch(StateMachine state, Bootstrap bootstrap, Seat seat, boolean restored, boolean forced)
-            throws IOException, StartException {
-        TimelineDriver timeline = new TimelineDriver(data, state, bootstrap, restored, forced);
-        boolean alone = bootstrap.founders().size() == 1;
-        // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
-        boolean empty = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
-        // If the restore of m1, m2 and m3 is later repeated for m2 alone, m2 has a voter's ID without that voter's log.
-        // The mark makes it stop when m1 reports that it has served.
-        if ((empty && !alone) || (restored && state.members().members().size() > 1 && isUnusedRestore(data))) {
-            data.marks().noteNew();
-        }
-        boolean joining = data.marks().isNew()
-                && bootstrap.founders().isEmpty()
-                && !restored
-                && !data.marks().isNewlyImported();
-        RunningDriver.Start start = new RunningDriver.Start(empty, alone, joining, forced);
-        List<Member> known = ClusterPeers.union(
-                seat.members(),
-                PeerUrlFile.in(config.dataDir(), seat.identity()).soleFounder());
-        RelatedClusters related = new RelatedClusters(
-                flags, seat.former(), timeline.isRestored(), RelatedClusters.founderToCall(flags, seat, known));
-        return new RunningDriver(flags, data, state, seat, related, start, timeline, PollLoop.timeout(config));
-    }
-
-    /**
-     * Whether no member has run on the directory since a restore or an import. Most releases raise its level at its first start, but
-     * level 3's restore raises it at once.
-     */
-    static boolean isUnusedRestore(DataDirectory data) throws IOException, StartException {
-        return Identity.levelOf(data) < FeatureLevel.PROFILES
-                || (Files.exists(data.raft().resolveSibling("restored-from")) && RaftSeed.isInFirstTerm(data.raft()));
     }
 
     @Override

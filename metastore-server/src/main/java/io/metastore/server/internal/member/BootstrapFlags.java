@@ -9,16 +9,13 @@ import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * The flags that say which cluster a server belongs to, and their comparison with a peer's response. URLs are compared as
- * text: stale DNS would make two names equal.
+ * The flags that say which cluster a server belongs to, and their comparison with a peer's response.
  *
  * @param self the name and the advertised peer URLs, with the ID of an initial member, or else 0
  * @param initial {@code --initial-cluster}, with the IDs that derive from the token
@@ -29,7 +26,7 @@ import java.util.stream.Stream;
  * @param checks {@code --membership-checks}
  * @param verifiesCallers whether every caller needs the peer secret or a trusted certificate. It changes when a peer secret becomes required
  */
-record BootstrapFlags(
+public record BootstrapFlags(
         Member self,
         List<Member> initial,
         long clusterId,
@@ -118,15 +115,15 @@ record BootstrapFlags(
         // The founder's ID derives from its first URL, which it may have changed since.
         if (otherInitialMembers().isEmpty()
                 && acceptsTokenOf(response)
-                && response.founder().stream().anyMatch(founder -> overlap(founder, self))) {
+                && response.founder().stream().anyMatch(founder -> MemberLists.overlap(founder, self))) {
             return true;
         }
         List<Member> listed = response.members();
-        boolean invited = listed.stream().anyMatch(member -> JoinRule.isReservedFor(member, self));
+        boolean invited = listed.stream().anyMatch(member -> MemberLists.isReservedFor(member, self));
         List<Member> wanted = otherInitialMembers().isEmpty() ? initial : otherInitialMembers();
         for (Member configured : wanted) {
             for (Member member : listed) {
-                boolean sameUrl = overlap(configured, member);
+                boolean sameUrl = MemberLists.overlap(configured, member);
                 boolean sameName = mayShareName(configured, member);
                 // One of the lists has the member's address, and the other its host name.
                 boolean alias = configured.name().equals(member.name())
@@ -151,12 +148,12 @@ record BootstrapFlags(
     /** The member at this server's URLs in the responder's list. */
     Optional<Member> memberAtOwnUrls(MemberReport response) {
         return response.members().stream()
-                .filter(member -> overlap(member, self))
+                .filter(member -> MemberLists.overlap(member, self))
                 .findFirst();
     }
 
     boolean isAtOwnUrls(MemberReport response) {
-        return overlap(response.responder(), self);
+        return MemberLists.overlap(response.responder(), self);
     }
 
     /** Begins this server's report with the facts that come from the flags. */
@@ -168,19 +165,8 @@ record BootstrapFlags(
                 .setResponder(new Member(memberId, self.name(), Bootstrap.texts(urls), List.of(), false).toProto());
     }
 
-    static boolean overlap(Member first, Member second) {
-        return first.peerUrls().stream()
-                .anyMatch(url -> second.peerUrls().stream().anyMatch(url::equalsIgnoreCase));
-    }
-
     static long clusterIdOf(List<Member> initialMembers) {
         return ClusterIds.ofCluster(initialMembers.stream().map(Member::id).toList());
-    }
-
-    static List<URI> urlsOf(Collection<Member> members) {
-        List<URI> urls = new ArrayList<>();
-        members.forEach(member -> urls.addAll(PeerUrls.of(member)));
-        return urls;
     }
 
     private static boolean containsAll(List<Member> members, List<Member> wanted) {

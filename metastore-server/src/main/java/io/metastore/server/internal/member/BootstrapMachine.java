@@ -1,6 +1,6 @@
 package io.metastore.server.internal.member;
 
-import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
+import static io.metastore.server.internal.member.MemberLists.urlsOf;
 
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.server.internal.base.data.Identity;
@@ -47,11 +47,6 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 class BootstrapMachine implements PollLoop.Rules {
-    /** A member dials its peers twice a second. Members that were added later are known only by these calls. */
-    static final long LISTEN = 2_000;
-
-    /** Exceeds a member's longest connect timeout, for which it can be dialing a former address. */
-    static final long REDIAL = 15_000;
 
     private static final String QUORUM_LOSS =
             ". If a majority has lost its data, restore a backup, or start one member with --force-new-cluster";
@@ -79,7 +74,7 @@ class BootstrapMachine implements PollLoop.Rules {
     private State state = State.OPENING;
 
     /** Only those with data. */
-    private final Callers callers = new Callers(REDIAL);
+    private final Callers callers = new Callers(Callers.REDIAL);
     /** The servers that belong to another cluster, according to the latest poll. */
     private Set<URI> strangers = Set.of();
 
@@ -192,7 +187,7 @@ class BootstrapMachine implements PollLoop.Rules {
 
     @Override
     public void refusedCallerForSecret(long now) {
-        refusedCallerUntil = now + REDIAL;
+        refusedCallerUntil = now + Callers.REDIAL;
     }
 
     /** The response of a waiting server, which has no cluster ID. */
@@ -234,7 +229,7 @@ class BootstrapMachine implements PollLoop.Rules {
                 .filter(strangers::contains)
                 .toList();
         if (!flags.automatic() && !foreign.isEmpty()) {
-            return exit(new Exit(StopMark.NONE, StopRules.belongToAnotherCluster(foreign)));
+            return exit(new Exit(StopMark.NONE, Bootstrap.belongToAnotherCluster(foreign)));
         }
         List<URI> unconfirmed = urlsOf(flags.otherInitialMembers().stream()
                 .filter(member -> urlsOf(List.of(member)).stream()
@@ -311,8 +306,10 @@ class BootstrapMachine implements PollLoop.Rules {
                             + " members could not call it. For a cluster of one, --initial-cluster-state=new needs no peer URL");
         }
         // Several members with new listen later: they wait an election timeout before their first election.
-        long listen = flags.automatic() || (flags.otherInitialMembers().isEmpty() && flags.waitsToFound()) ? LISTEN : 0;
-        return now - listeningSince >= (checksOwnName() ? REDIAL : listen)
+        long listen = flags.automatic() || (flags.otherInitialMembers().isEmpty() && flags.waitsToFound())
+                ? Callers.LISTEN
+                : 0;
+        return now - listeningSince >= (checksOwnName() ? Callers.REDIAL : listen)
                 ? Optional.empty()
                 : Optional.of("listening for members that have data");
     }
@@ -359,7 +356,7 @@ class BootstrapMachine implements PollLoop.Rules {
         return exit(new Exit(
                 mark,
                 cluster.isEmpty() && !alone
-                        ? StopRules.belongToAnotherCluster(own.keySet())
+                        ? Bootstrap.belongToAnotherCluster(own.keySet())
                         : "cannot form a new cluster: a member at this peer URL has belonged to the cluster at "
                                 + own.keySet()
                                 + ". Remove that member if it is still listed, add this one, and start it with --initial-cluster-state=existing. For a separate cluster,"
@@ -475,7 +472,7 @@ class BootstrapMachine implements PollLoop.Rules {
     }
 
     private Optional<Member> reservedIn(MemberReport response) {
-        return flags.memberAtOwnUrls(response).filter(member -> JoinRule.isReservedFor(member, flags.self()));
+        return flags.memberAtOwnUrls(response).filter(member -> MemberLists.isReservedFor(member, flags.self()));
     }
 
     private static boolean isSameServer(MemberReport first, MemberReport second) {

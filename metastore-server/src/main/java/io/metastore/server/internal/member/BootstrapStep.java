@@ -74,7 +74,7 @@ sealed interface BootstrapStep {
         }
 
         static Exit removed(StopMark mark) {
-            return new Exit(Kind.REMOVED, mark, StopRules.REMOVED);
+            return new Exit(Kind.REMOVED, mark, Bootstrap.REMOVED);
         }
 
         /** @param advice appended to the message */

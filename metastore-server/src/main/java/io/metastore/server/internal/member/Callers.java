@@ -13,6 +13,12 @@ import java.util.TreeSet;
 
 /** The servers that have called recently without being admitted, and that a poll should therefore include. Thread-safe. */
 final class Callers {
+    /** A member dials its peers twice a second. Members that were added later are known only by these calls. */
+    static final long LISTEN = 2_000;
+
+    /** Exceeds a member's longest connect timeout, for which it can be dialing a former address. */
+    static final long REDIAL = 15_000;
+
     private final long memoryMillis;
     private final Map<URI, Long> calledAt = new HashMap<>();
 
@@ -31,12 +37,12 @@ final class Callers {
     /** Returns the responses from the URLs of these members, and from those that such a response lists. No mere caller has chosen them. */
     static Map<URI, MemberReport> vouchedBy(List<Member> known, Map<URI, MemberReport> responses) {
         Map<URI, MemberReport> vouched = new TreeMap<>();
-        Deque<URI> named = new ArrayDeque<>(BootstrapFlags.urlsOf(known));
+        Deque<URI> named = new ArrayDeque<>(MemberLists.urlsOf(known));
         while (!named.isEmpty()) {
             URI url = named.remove();
             MemberReport response = responses.get(url);
             if (response != null && vouched.put(url, response) == null) {
-                named.addAll(BootstrapFlags.urlsOf(response.members()));
+                named.addAll(MemberLists.urlsOf(response.members()));
             }
         }
         return vouched;

@@ -2,18 +2,14 @@ package io.metastore.server.internal.member;
 
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
-import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
-import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.net.peer.ClusterView;
-import io.metastore.server.internal.net.peer.KeyExchange;
 import io.metastore.server.internal.net.peer.PeerDialer;
 import io.metastore.server.internal.net.peer.PeerHeaders;
 import io.metastore.server.internal.net.peer.PeerNetwork;
 import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.server.internal.net.peer.TimelineClaim;
-import io.metastore.server.internal.net.tls.ServerTls;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.state.StateMachine;
@@ -29,11 +25,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,14 +35,6 @@ import org.slf4j.LoggerFactory;
 /** Keeps the peer network in sync with the member list. */
 public final class ClusterPeers {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterPeers.class);
-
-    /** A message carries a few MiB of entries, plus one entry of any size. */
-    private static final int MESSAGE_OVERHEAD_BYTES = 4 << 20;
-    /**
-     * Accepted regardless of the local request size limit. Peers may have a higher one, as in a rolling change, and a
-     * rejected entry would block replication.
-     */
-    private static final int MIN_MESSAGE_BYTES = 32 << 20;
 
     private static final int MAX_INDEX_WAITS = 5_000;
 
@@ -109,7 +95,7 @@ public final class ClusterPeers {
                 file.index(),
                 exits,
                 joins);
-        PeerNetwork network = listen(
+        PeerNetwork network = PeerPort.listen(
                 config,
                 seat.identity(),
                 seat.announced(),
@@ -162,37 +148,6 @@ public final class ClusterPeers {
         return contacts;
     }
 
-    static PeerNetwork listen(
-            ServerConfig config,
-            Identity identity,
-            List<URI> advertised,
-            PeerDialer dialer,
-            KeyExchange keys,
-            Executor blocking,
-            String threadPrefix,
-            Consumer<URI> onRemoved,
-            ClusterView view)
-            throws IOException {
-        List<Listener> listeners = config.peers().listeners();
-        ServerTls tls = dialer.secret() == null && listeners.stream().anyMatch(Listener::tls)
-                ? ServerTls.load(config.peers().tls(), blocking)
-                : null;
-        return PeerNetwork.start(
-                new PeerNetwork.Settings(
-                        identity.clusterId(),
-                        identity.memberId(),
-                        advertised,
-                        listeners,
-                        tls,
-                        dialer,
-                        keys,
-                        maxMessageBytes(config),
-                        threadPrefix,
-                        config.electionTimeout(),
-                        onRemoved),
-                view);
-    }
-
     /** Returns the index of the batch or snapshot that has just changed the member list, which its thread is about to publish. */
     private static long awaitApplied(StateMachine state, long atLeast) {
         for (int waits = 0; waits < MAX_INDEX_WAITS && state.appliedIndex() < atLeast; waits++) {
@@ -212,7 +167,7 @@ public final class ClusterPeers {
             blocking.execute(() -> {
                 long included = index.getAsLong(); // first, so that the list includes it
                 file.update(
-                        union(PeerUrlFile.withVotes(members.members()), overrides),
+                        MemberLists.union(PeerUrlFile.withVotes(members.members()), overrides),
                         members.removed(),
                         former,
                         included);
@@ -222,34 +177,15 @@ public final class ClusterPeers {
         }
     }
 
-    /** The largest request that this member accepts in a peer's log entry. */
-    public static int maxReplicatedBytes(ServerConfig config) {
-        return maxMessageBytes(config) - MESSAGE_OVERHEAD_BYTES;
-    }
-
-    private static int maxMessageBytes(ServerConfig config) {
-        long own = 2L * config.maxRequestBytes() + MESSAGE_OVERHEAD_BYTES;
-        return Math.clamp(own, MIN_MESSAGE_BYTES, Integer.MAX_VALUE);
-    }
-
     private static void syncMembers(PeerNetwork network, MemberStore members, List<Member> alternatives) {
         Map<Long, List<URI>> urls = new HashMap<>();
         for (Member member : members.members()) {
             urls.put(member.id(), PeerUrls.of(member));
         }
         for (Member member : alternatives) {
-            urls.computeIfPresent(member.id(), (id, listed) -> union(listed, PeerUrls.of(member)));
+            urls.computeIfPresent(member.id(), (id, listed) -> MemberLists.union(listed, PeerUrls.of(member)));
         }
         network.setMembers(urls);
-    }
-
-    static <T> List<T> union(List<T> first, List<T> second) {
-        return Stream.concat(first.stream(), second.stream()).distinct().toList();
-    }
-
-    /** The URLs of a member of another cluster that introduces itself; otherwise none. */
-    static List<URI> callerOf(MembersRequest request) {
-        return PeerUrls.of(new Member(0, "", request.getFromUrlsList(), List.of(), false));
     }
 
     private record View(
@@ -269,7 +205,7 @@ public final class ClusterPeers {
             List<Member> stored = possiblyNewer.get().stream()
                     .filter(one -> one.id() == member)
                     .toList();
-            return listed.isEmpty() ? listed : union(listed, BootstrapFlags.urlsOf(stored));
+            return listed.isEmpty() ? listed : MemberLists.union(listed, MemberLists.urlsOf(stored));
         }
 
         @Override
@@ -323,7 +259,7 @@ public final class ClusterPeers {
 
         @Override
         public CompletableFuture<MembersResponse> answer(MembersRequest request, boolean verified) {
-            metOtherCluster(callerOf(request));
+            metOtherCluster(PeerPort.callerOf(request));
             return joins.answer(request, verified, this::members);
         }
 

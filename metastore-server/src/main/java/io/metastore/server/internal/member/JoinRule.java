@@ -2,7 +2,6 @@ package io.metastore.server.internal.member;
 
 import io.metastore.storage.cluster.Member;
 import java.util.List;
-import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
@@ -37,9 +36,9 @@ record JoinRule(
 
     Decision decide(List<Member> members, Member joiner) {
         List<Member> earlier = members.stream()
-                .filter(member -> member.name().equals(joiner.name()) || BootstrapFlags.overlap(member, joiner))
+                .filter(member -> member.name().equals(joiner.name()) || MemberLists.overlap(member, joiner))
                 .toList();
-        if (earlier.size() == 1 && isReservedFor(earlier.getFirst(), joiner)) {
+        if (earlier.size() == 1 && MemberLists.isReservedFor(earlier.getFirst(), joiner)) {
             return new Reuse(earlier.getFirst().id());
         }
         if (!automatic) {
@@ -54,7 +53,7 @@ record JoinRule(
         }
 
         for (Member member : earlier) {
-            if (!member.name().equals(joiner.name()) || !hasSameUrls(member, joiner)) {
+            if (!member.name().equals(joiner.name()) || !MemberLists.hasSameUrls(member, joiner)) {
                 return new Refuse(member + " has this name or peer URL, but not both; remove it, or change the flags");
             }
             if (running.test(member.id())) {
@@ -72,17 +71,5 @@ record JoinRule(
         return loading.size() < maxLearners
                 ? new Add(0)
                 : new Refuse("--max-learners=" + maxLearners + ", and these are catching up: " + loading);
-    }
-
-    /**
-     * Whether an operator or an earlier request has added this member, and it has not started. Such a member has never
-     * voted. An initial member may have, but it has a name from the beginning.
-     */
-    static boolean isReservedFor(Member member, Member joiner) {
-        return !member.hasStarted() && hasSameUrls(member, joiner);
-    }
-
-    private static boolean hasSameUrls(Member member, Member joiner) {
-        return Set.copyOf(member.peerUrls()).equals(Set.copyOf(joiner.peerUrls()));
     }
 }

@@ -1,6 +1,6 @@
 package io.metastore.server.internal.member;
 
-import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
+import static io.metastore.server.internal.member.MemberLists.urlsOf;
 
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
@@ -61,7 +61,7 @@ class Placement implements PollLoop.Rules {
     private final boolean forces;
     private final long process;
     private final long self;
-    private final Callers callers = new Callers(BootstrapMachine.REDIAL);
+    private final Callers callers = new Callers(Callers.REDIAL);
     /** The servers that a poll has reached, and whose peer secret this one lacks. They may be members with later writes. */
     private final Set<URI> withOtherSecret = new TreeSet<>();
 
@@ -157,7 +157,7 @@ class Placement implements PollLoop.Rules {
         // that list.
         Map<URI, MemberReport> responses = flags.verifiesCallers().getAsBoolean()
                 ? all
-                : Callers.vouchedBy(ClusterPeers.union(stored.members(), flags.initial()), all);
+                : Callers.vouchedBy(MemberLists.union(stored.members(), flags.initial()), all);
         MemberReport newest = responses.values().stream()
                 .filter(peer -> stored.hasTimelineOf(peer) && !peer.urlsOf(self).isEmpty())
                 .filter(peer -> !peer.isOlderThan(stored))
@@ -170,7 +170,7 @@ class Placement implements PollLoop.Rules {
         greetings = greetingsTo(newest, responses);
         if (!forces && run.confirmed().isEmpty() && showsRemoval(newest, responses)) {
             // Without a mark: m2's list may lack m1 only because m2 has not applied its addition yet.
-            return new Exit(StopMark.NONE, StopRules.REMOVED);
+            return new Exit(StopMark.NONE, Bootstrap.REMOVED);
         }
         if (run.confirmed().isEmpty()
                 && run.listed().stream().noneMatch(polled::contains)
@@ -361,7 +361,7 @@ class Placement implements PollLoop.Rules {
      * restarts.
      */
     BootstrapStep guardForce(Run run, Collection<MemberReport> responses) {
-        Member here = stored.responder().withPeerUrls(Bootstrap.texts(ClusterPeers.union(stored.urls(), run.listed())));
+        Member here = stored.responder().withPeerUrls(Bootstrap.texts(MemberLists.union(stored.urls(), run.listed())));
         MemberReport own = stored.with(message -> message.setResponder(here.toProto()));
         List<String> running = responses.stream()
                 .filter(peer -> !isThisProcess(peer))

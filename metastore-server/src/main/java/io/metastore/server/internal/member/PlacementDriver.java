@@ -1,6 +1,6 @@
 package io.metastore.server.internal.member;
 
-import static io.metastore.server.internal.member.ClusterPeers.union;
+import static io.metastore.server.internal.member.MemberLists.union;
 
 import com.google.common.net.InetAddresses;
 import io.metastore.server.config.Flag;
@@ -54,7 +54,8 @@ public final class PlacementDriver {
     /** Null unless this is the first start after a restore in the place of an old member. */
     private final @Nullable MemberReport restored;
 
-    PlacementDriver(
+    /** @param restored whether this is the first start after a restore */
+    public PlacementDriver(
             ServerConfig config,
             BootstrapFlags flags,
             DataDirectory data,

@@ -103,7 +103,7 @@ public final class PollLoop {
         if (!(first instanceof Poll)) {
             return first;
         }
-        PeerNetwork listener = ClusterPeers.listen(
+        PeerNetwork listener = PeerPort.listen(
                 config,
                 new Identity(0, 0),
                 config.advertisePeerUrls(),
@@ -134,7 +134,7 @@ public final class PollLoop {
             }
             if (!poll.reason().isEmpty()) {
                 String reason = poll.reason() + (failures.isEmpty() ? "" : ": " + String.join("; ", failures));
-                if (now() - start >= BootstrapMachine.LISTEN
+                if (now() - start >= Callers.LISTEN
                         && (!reason.equals(logged) || now() - loggedAt >= LOG_INTERVAL_MILLIS)) {
                     LOG.warn(waiting + " reason={}", reason);
                     logged = reason;
@@ -164,7 +164,7 @@ public final class PollLoop {
     }
 
     static Duration timeout(ServerConfig config) {
-        return config.electionTimeout().multipliedBy(2).plusMillis(BootstrapMachine.LISTEN);
+        return config.electionTimeout().multipliedBy(2).plusMillis(Callers.LISTEN);
     }
 
     static long now() {
@@ -185,7 +185,7 @@ public final class PollLoop {
 
         @Override
         public CompletableFuture<MembersResponse> answer(MembersRequest request, boolean verified) {
-            rules.called(ClusterPeers.callerOf(request), now());
+            rules.called(PeerPort.callerOf(request), now());
             return CompletableFuture.completedFuture(members());
         }
 

@@ -1,6 +1,6 @@
 package io.metastore.server.internal.member;
 
-import static io.metastore.server.internal.member.BootstrapFlags.urlsOf;
+import static io.metastore.server.internal.member.MemberLists.urlsOf;
 
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.server.internal.base.data.PeerUrlFile;
@@ -44,10 +44,10 @@ class RelatedClusters {
     /** The first pause between polls of an initial member that an automatic cluster does not list. */
     private static final long UNLISTED_INTERVAL = 5_000;
 
-    /** The pause doubles up to this, which is shorter than {@link BootstrapMachine#REDIAL}. */
+    /** The pause doubles up to this, which is shorter than {@link Callers#REDIAL}. */
     private static final long MAX_INTERVAL = 10_000;
 
-    /** Shorter than {@link BootstrapMachine#LISTEN}. */
+    /** Shorter than {@link Callers#LISTEN}. */
     private static final long CALL_INTERVAL = 900;
 
     /** Of two provisional clusters, both choose the same. The smaller one is more likely an accident. */
@@ -96,7 +96,7 @@ class RelatedClusters {
                         && seat.identity().wasFoundedAloneBy(member.id()))
                 .limit(1)
                 .filter(member ->
-                        others.isEmpty() || others.stream().anyMatch(other -> BootstrapFlags.overlap(other, member)))
+                        others.isEmpty() || others.stream().anyMatch(other -> MemberLists.overlap(other, member)))
                 .toList();
     }
 
@@ -198,8 +198,8 @@ class RelatedClusters {
 
     /** A silent address delays a start by seconds. So the founder and the members before a restore are polled only afterwards. */
     private List<Member> suspects() {
-        List<Member> dropped = served ? ClusterPeers.union(former, founder) : restored ? List.of() : former;
-        return ClusterPeers.union(dropped, flags.automatic() ? flags.otherInitialMembers() : List.of());
+        List<Member> dropped = served ? MemberLists.union(former, founder) : restored ? List.of() : former;
+        return MemberLists.union(dropped, flags.automatic() ? flags.otherInitialMembers() : List.of());
     }
 
     void serving() {
@@ -227,7 +227,7 @@ class RelatedClusters {
     private List<URI> dueUnlisted(List<Member> listed, long now) {
         founder = PeerUrlFile.followFounder(founder, listed);
         return suspects().stream()
-                .filter(suspect -> listed.stream().noneMatch(member -> BootstrapFlags.overlap(member, suspect)))
+                .filter(suspect -> listed.stream().noneMatch(member -> MemberLists.overlap(member, suspect)))
                 .flatMap(suspect -> PeerUrls.of(suspect).stream())
                 .distinct()
                 .filter(url -> isDue(url, now))

@@ -61,7 +61,7 @@ record RestoreWait(MemberReport stored, BootstrapStep run, long process) impleme
     }
 
     private Poll poll(List<Member> listed, String reason) {
-        return Poll.of(BootstrapFlags.urlsOf(ClusterPeers.union(stored.former(), listed)), reason);
+        return Poll.of(MemberLists.urlsOf(MemberLists.union(stored.former(), listed)), reason);
     }
 
     /** A playbook may restore the next machine only once this one accepts connections. */

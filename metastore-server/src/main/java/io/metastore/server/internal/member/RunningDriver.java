@@ -8,8 +8,11 @@ import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.internal.concurrent.GuardedWorker;
 import io.metastore.raft.LogConflict;
+import io.metastore.raft.RaftNode;
+import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
+import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
@@ -82,7 +85,7 @@ public final class RunningDriver {
      */
     record Start(boolean empty, boolean alone, boolean joining, boolean forced) {}
 
-    RunningDriver(
+    private RunningDriver(
             BootstrapFlags flags,
             DataDirectory data,
             StateMachine state,
@@ -107,6 +110,44 @@ public final class RunningDriver {
                 System::nanoTime,
                 () -> stop(
                         rules.lostData(seat.identity().memberId(), start.empty && (start.alone || flags.automatic()))));
+    }
+
+    /**
+     * Marks a member that is new to its peers, and starts watching for the reasons to stop the running member. Must run before peers can connect.
+     *
+     * @param restored whether this is the first start after a restore
+     */
+    public static RunningDriver watch(
+            ServerConfig config,
+            BootstrapFlags flags,
+            DataDirectory data,
+            StateMachine state,
+            Bootstrap bootstrap,
+            Seat seat,
+            boolean restored,
+            boolean forced)
+            throws IOException, StartException {
+        TimelineDriver timeline = new TimelineDriver(data, state, bootstrap, restored, forced);
+        boolean alone = bootstrap.founders().size() == 1;
+        // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
+        boolean empty = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
+        // If the restore of m1, m2 and m3 is later repeated for m2 alone, m2 has a voter's ID without that voter's log.
+        // The mark makes it stop when m1 reports that it has served.
+        if ((empty && !alone)
+                || (restored && state.members().members().size() > 1 && Bootstrap.isUnusedRestore(data))) {
+            data.marks().noteNew();
+        }
+        boolean joining = data.marks().isNew()
+                && bootstrap.founders().isEmpty()
+                && !restored
+                && !data.marks().isNewlyImported();
+        Start start = new Start(empty, alone, joining, forced);
+        List<Member> known = MemberLists.union(
+                seat.members(),
+                PeerUrlFile.in(config.dataDir(), seat.identity()).soleFounder());
+        RelatedClusters related = new RelatedClusters(
+                flags, seat.former(), timeline.isRestored(), RelatedClusters.founderToCall(flags, seat, known));
+        return new RunningDriver(flags, data, state, seat, related, start, timeline, PollLoop.timeout(config));
     }
 
     public TimelineDriver timeline() {

@@ -135,7 +135,7 @@ class RunningMachine {
         this.host = host;
         this.clock = clock;
         this.startedAt = clock.getAsLong();
-        this.nextDuplicateCheck = startedAt + BootstrapMachine.LISTEN;
+        this.nextDuplicateCheck = startedAt + Callers.LISTEN;
     }
 
     // States
@@ -171,7 +171,7 @@ class RunningMachine {
      * The server may claim the listed ones once it has met a leader, because a leader dials no copy.
      */
     List<URI> furtherUrls(List<URI> listed) {
-        return ClusterPeers.union(
+        return MemberLists.union(
                 hasReached(State.CATCHING_UP) ? listed : List.of(),
                 hasReached(State.CAUGHT_UP) ? List.of() : seat.listedIfMoved());
     }
@@ -267,7 +267,7 @@ class RunningMachine {
         related.forgetPauses();
         boolean local =
                 BootstrapFlags.isLocal(flags.self()) && host.members().stream().allMatch(BootstrapFlags::isLocal);
-        long remaining = startedAt + BootstrapMachine.LISTEN - clock.getAsLong();
+        long remaining = startedAt + Callers.LISTEN - clock.getAsLong();
         return flags.checks() && !local && isSoleVoter() ? Math.clamp(remaining, 0, MAX_LISTEN_DELAY) : 0;
     }
 
@@ -305,7 +305,7 @@ class RunningMachine {
             return;
         }
         urls.forEach(reporters::remove);
-        MemberReport own = describe(ClusterPeers.union(knownMembers(), host.members()));
+        MemberReport own = describe(MemberLists.union(knownMembers(), host.members()));
         ask(urls).forEach((url, reporter) -> {
             if (rules.confirmsRemoval(own, url, reporter)) {
                 host.removedBy(url);
@@ -321,7 +321,7 @@ class RunningMachine {
 
     private void checkDuplicate() throws InterruptedException {
         nextDuplicateCheck = clock.getAsLong() + DUPLICATE_INTERVAL;
-        Map<URI, MemberReport> reports = ask(ClusterPeers.union(seat.announced(), seat.listedIfMoved()));
+        Map<URI, MemberReport> reports = ask(MemberLists.union(seat.announced(), seat.listedIfMoved()));
         if (!hasReached(State.CAUGHT_UP)) { // otherwise the response may be its own
             reports.forEach((url, report) ->
                     rules.duplicated(describe(host.members()), url, report).ifPresent(host::exit));

@@ -80,7 +80,7 @@ public record Seat(Identity identity, List<Member> members, List<URI> announced,
     List<URI> claimedUrls(List<Member> list) {
         List<URI> own = ownUrlsIn(list);
         return switch (place) {
-            case Moved(var listed) -> ClusterPeers.union(announced, own.isEmpty() ? listed : own);
+            case Moved(var listed) -> MemberLists.union(announced, own.isEmpty() ? listed : own);
             case AtItsPlace(var withheld) ->
                 Stream.concat(announced.stream(), withheld.stream().filter(url -> PeerUrls.overlap(List.of(url), own)))
                         .toList();

@@ -1,6 +1,6 @@
 package io.metastore.server.internal.member;
 
-import static io.metastore.server.internal.member.ClusterPeers.union;
+import static io.metastore.server.internal.member.MemberLists.union;
 
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.member.BootstrapStep.Poll;

@@ -98,7 +98,7 @@ public final class SecretKeeper {
         }
         tls.setRequired(!data.hasLog()
                 || data.marks().requiresSecret()
-                || (data.isFounded() && BootstrapDriver.isUnusedRestore(data)));
+                || (data.isFounded() && Bootstrap.isUnusedRestore(data)));
         return tls;
     }
 
@@ -112,11 +112,7 @@ public final class SecretKeeper {
         if (!current.equals(presented)) {
             // The handshake of a poll proves the new secret in both directions, for the open connections too.
             var _ = PeerDiscovery.askAll(
-                    dialer,
-                    BootstrapFlags.urlsOf(peers),
-                    MembersRequest.getDefaultInstance(),
-                    pollTimeout,
-                    failure -> {});
+                    dialer, MemberLists.urlsOf(peers), MembersRequest.getDefaultInstance(), pollTimeout, failure -> {});
             presented = current;
         }
         if (caughtUp && !tls.isRequired()) {

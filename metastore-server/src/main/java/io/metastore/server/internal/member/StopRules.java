@@ -4,7 +4,6 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.net.peer.TimelineClaim;
 import java.net.URI;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** How a running member's own cluster can stop it, and which mark each reason leaves. It does no I/O. */
 class StopRules {
-    static final String REMOVED = "the member has been permanently removed from the cluster";
 
     /**
      * Whether to believe a server that has reported this member's removal. It must run at a URL in this member's list,
@@ -24,7 +22,7 @@ class StopRules {
      */
     boolean confirmsRemoval(MemberReport own, URI url, MemberReport reporter) {
 
-        return BootstrapFlags.urlsOf(own.members()).contains(url)
+        return MemberLists.urlsOf(own.members()).contains(url)
                 && own.hasTimelineOf(reporter)
                 && !reporter.members().isEmpty()
                 && reporter.find(own.id()).isEmpty();
@@ -123,11 +121,5 @@ class StopRules {
                                 .anyMatch(
                                         report -> report != null && !report.provisional() && !report.waitsForCluster()))
                 .toList();
-    }
-
-    static String belongToAnotherCluster(Collection<URI> peers) {
-        return "cannot form a new cluster: the listed peers " + peers
-                + " belong to another cluster; join that cluster (add this member, and start it with"
-                + " --initial-cluster-state=existing), or stop those peers";
     }
 }

@@ -43,7 +43,7 @@ class BootstrapFlagsTest {
                 .setClusterId(founder.clusterId())
                 .addAllMembers(MemberReport.encode(members))
                 .build());
-        URI contact = BootstrapFlags.urlsOf(server.otherInitialMembers()).get(0);
+        URI contact = MemberLists.urlsOf(server.otherInitialMembers()).get(0);
 
         assertThat(server.describes(contact, report)).isEqualTo(recognized);
     }

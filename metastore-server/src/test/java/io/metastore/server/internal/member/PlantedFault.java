@@ -171,7 +171,7 @@ enum PlantedFault {
 
             @Override
             Optional<String> whyNotListened(Map<URI, MemberReport> responses, long now) {
-                return fault == TWO_SILENT_SECONDS_SUFFICE && now - start >= LISTEN
+                return fault == TWO_SILENT_SECONDS_SUFFICE && now - start >= Callers.LISTEN
                         ? Optional.empty()
                         : super.whyNotListened(responses, now);
             }
@@ -257,7 +257,7 @@ enum PlantedFault {
         return new StopRules() {
             @Override
             boolean confirmsRemoval(MemberReport own, URI url, MemberReport reporter) {
-                boolean listed = BootstrapFlags.urlsOf(own.members()).contains(url);
+                boolean listed = MemberLists.urlsOf(own.members()).contains(url);
                 return fault == (listed ? FORCED_SURVIVOR_CAN_REMOVE : ANY_SERVER_CAN_REMOVE)
                         || super.confirmsRemoval(own, url, reporter);
             }

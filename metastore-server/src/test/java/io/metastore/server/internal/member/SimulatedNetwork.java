@@ -99,7 +99,7 @@ final class SimulatedNetwork {
             // With new, a removed sole founder listens only briefly, so it is called every second.
             boolean founder = !caller.process.flags.automatic()
                     && caller.volume.former.isEmpty()
-                    && BootstrapFlags.urlsOf(caller.volume.soleFounder).contains(url);
+                    && MemberLists.urlsOf(caller.volume.soleFounder).contains(url);
             if (target == null && caller.serves() && !founder) {
                 unanswered.merge(caller + " to " + url, 1, Integer::sum);
             }
@@ -119,10 +119,10 @@ final class SimulatedNetwork {
 
     private MembersResponse respond(SimulatedPod pod, MembersRequest request) {
         if (!pod.runs()) {
-            pod.process.starting.called(ClusterPeers.callerOf(request), world.now);
+            pod.process.starting.called(PeerPort.callerOf(request), world.now);
             return pod.process.starting.describe(world.now).message();
         }
-        pod.process.machine.metOtherCluster(ClusterPeers.callerOf(request));
+        pod.process.machine.metOtherCluster(PeerPort.callerOf(request));
         MembersResponse.Builder response = MembersResponse.newBuilder();
         boolean leads = pod.process.leader == pod && pod.serves();
         boolean meant = request.getClusterId() == pod.volume.identity.clusterId();
@@ -175,7 +175,7 @@ final class SimulatedNetwork {
             pod.volume.members().forEach(member -> addresses.put(member.id(), urls(member)));
         }
         pod.process.announced.forEach((member, urls) -> addresses.merge(
-                member, urls, (listed, same) -> listed.equals(urls) ? listed : ClusterPeers.union(listed, urls)));
+                member, urls, (listed, same) -> listed.equals(urls) ? listed : MemberLists.union(listed, urls)));
         addresses
                 .keySet()
                 .removeIf(id -> id == pod.id()

@@ -173,7 +173,7 @@ final class SimulatedOutcomes {
         return pod.listedNamespace.equals(pod.namespace)
                 && pod.volume.members().stream()
                         .anyMatch(member -> pod.process.flags.initial().stream()
-                                .anyMatch(initial -> BootstrapFlags.overlap(initial, member)));
+                                .anyMatch(initial -> MemberLists.overlap(initial, member)));
     }
 
     private boolean isReached(SimulatedPod pod) {

@@ -147,7 +147,7 @@ final class SimulatedPods {
     /** A model of {@link Bootstrap#of}, for an empty directory that the machine does not wait with. */
     private BootstrapStep bootstrapAsEtcd(SimulatedPod pod) {
         BootstrapFlags flags = pod.process.flags;
-        Poll poll = Poll.of(BootstrapFlags.urlsOf(flags.otherInitialMembers()), "");
+        Poll poll = Poll.of(MemberLists.urlsOf(flags.otherInitialMembers()), "");
         Optional<MemberReport> cluster = MemberReport.of(network.ask(pod, poll)).values().stream()
                 .filter(peer -> !peer.members().isEmpty())
                 .findFirst();
@@ -195,7 +195,7 @@ final class SimulatedPods {
         pod.process.host = new SimulatedHost(this, pod);
         pod.volume.restored = false;
         pod.process.marks = fault.voterMarks(pod);
-        List<Member> known = ClusterPeers.union(pod.process.seat.members(), pod.volume.soleFounder);
+        List<Member> known = MemberLists.union(pod.process.seat.members(), pod.volume.soleFounder);
         RelatedClusters related = fault.relatedClusters(
                 pod.process.flags,
                 pod.volume.former,

@@ -253,7 +253,7 @@ final class SimulatedProcedures {
         add(pod);
         cluster.start(pod);
         cluster.settle();
-        world.require(exitOf(pod).equals(StopRules.REMOVED), pod, "a removed member waits");
+        world.require(exitOf(pod).equals(Bootstrap.REMOVED), pod, "a removed member waits");
         cluster.wipe(pod);
         cluster.start(pod);
     }

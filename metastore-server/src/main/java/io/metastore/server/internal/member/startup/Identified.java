@@ -98,12 +98,14 @@ record Identified(
             throws StartException, IOException, InterruptedException {
         ServerConfig config = locked.context().config();
         BootstrapDriver.Decision decision = locked.decision();
-        PlacementDriver placement = locked.driver()
-                .placement(
-                        decision,
-                        state,
-                        LevelServices.isRestored(state),
-                        locked.context().host().onRemoved());
+        PlacementDriver placement = new PlacementDriver(
+                config,
+                locked.driver().flags(),
+                locked.data(),
+                state,
+                decision,
+                LevelServices.isRestored(state),
+                locked.context().host().onRemoved());
         if (placement.polls()) {
             locked.startProbes();
         }
@@ -119,8 +121,15 @@ record Identified(
     private static RunningDriver watchExits(Locked locked, Cluster cluster, StateMachine state)
             throws StartException, IOException {
         StartContext context = locked.context();
-        RunningDriver exits = locked.driver()
-                .watch(state, cluster.effective(), cluster.seat(), LevelServices.isRestored(state), cluster.forced());
+        RunningDriver exits = RunningDriver.watch(
+                context.config(),
+                locked.driver().flags(),
+                locked.data(),
+                state,
+                cluster.effective(),
+                cluster.seat(),
+                LevelServices.isRestored(state),
+                cluster.forced());
         exits.timeline().restoredFrom(Origin.digestIn(locked.data().directory().resolve("member")));
         var _ = exits.exit().thenAccept(context.exit()::complete);
         var unusedRemoval = exits.removal().thenRun(context::removed);

@@ -12,7 +12,7 @@ import io.metastore.server.internal.base.memory.CapacityCheck;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.server.internal.base.memory.MemoryUse;
-import io.metastore.server.internal.member.ClusterPeers;
+import io.metastore.server.internal.member.PeerPort;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.LevelKeeper;
 import io.metastore.server.internal.services.grpc.auth.AuthSizeLimit;
@@ -84,7 +84,7 @@ final class LevelServices {
         return Capacity.newBuilder()
                 .setHeapBytes(budget.heapBytes())
                 .setDataBytes(config.storageEngine() == ServerConfig.StorageEngine.MEMORY ? budget.engineBytes() : 0)
-                .setRequestBytes(Math.min(budget.maxRequestBytes(), ClusterPeers.maxReplicatedBytes(config)))
+                .setRequestBytes(Math.min(budget.maxRequestBytes(), PeerPort.maxReplicatedBytes(config)))
                 .setAuthBytes(new MemoryAccount(budget.clientBytes())
                         .share(MemoryUse.USERS_AND_ROLES)
                         .limit())

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * @param contacts the peers to contact until the member list is known here
  */
 public record Bootstrap(Identity identity, List<Member> founders, List<Member> contacts) {
-    static final String REMOVED = "the member has been permanently removed from the cluster";
+    public static final String REMOVED = "the member has been permanently removed from the cluster";
 
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
     /** How long to wait for peers to learn of a newly added member. */
@@ -59,7 +59,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      *
      * @throws StartException if the cluster does not know this member, or it has already run elsewhere
      */
-    static Bootstrap of(ServerConfig config, InitialCluster cluster, DataDirectory data, PeerDialer dialer)
+    public static Bootstrap of(ServerConfig config, InitialCluster cluster, DataDirectory data, PeerDialer dialer)
             throws StartException {
         if (data.isFounded()) {
             // The --initial-* flags matter only until the member list is committed. etcd also ignores them after that.
@@ -94,7 +94,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /** The initial cluster from flags or DNS. A restarting member rarely needs either. */
-    static InitialCluster configuredCluster(ServerConfig config, DataDirectory data) throws StartException {
+    public static InitialCluster configuredCluster(ServerConfig config, DataDirectory data) throws StartException {
         if (!discovers(config, data)) {
             return config.initialCluster();
         }
@@ -105,7 +105,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         }
     }
 
-    static boolean discovers(ServerConfig config, DataDirectory data) {
+    public static boolean discovers(ServerConfig config, DataDirectory data) {
         boolean hasServed =
                 data.isFounded() && data.hasLog() && !data.marks().isNew() && StopMark.of(data) != StopMark.LOST;
         return config.discovery().isAsked() && !hasServed;
@@ -189,7 +189,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /** Peers connect back to a joining member. It would wait forever if they all rejected its certificate. */
-    static void requireServerCertificate(PeerConfig peers) throws StartException {
+    public static void requireServerCertificate(PeerConfig peers) throws StartException {
         CertificateFiles files = peers.tls().server();
         if (files == null
                 || peers.urls().stream().anyMatch(url -> url.getScheme().equals("http"))) {
@@ -269,7 +269,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /** An initial member has a name from the beginning, but client URLs only when it has published its attributes. */
-    static boolean hasRun(Member member) {
+    public static boolean hasRun(Member member) {
         return !member.clientUrls().isEmpty();
     }
 
@@ -296,7 +296,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         return urls.stream().map(URI::toString).toList();
     }
 
-    static String belongToAnotherCluster(Collection<URI> peers) {
+    public static String belongToAnotherCluster(Collection<URI> peers) {
         return "cannot form a new cluster: the listed peers " + peers
                 + " belong to another cluster; join that cluster (add this member, and start it with"
                 + " --initial-cluster-state=existing), or stop those peers";
@@ -306,7 +306,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      * Whether no member has run on the directory since a restore or an import. Most releases raise its level at its first start, but
      * level 3's restore raises it at once.
      */
-    static boolean isUnusedRestore(DataDirectory data) throws IOException, StartException {
+    public static boolean isUnusedRestore(DataDirectory data) throws IOException, StartException {
         return Identity.levelOf(data) < FeatureLevel.PROFILES
                 || (Files.exists(data.raft().resolveSibling("restored-from")) && RaftSeed.isInFirstTerm(data.raft()));
     }

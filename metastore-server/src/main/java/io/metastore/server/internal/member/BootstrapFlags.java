@@ -37,7 +37,7 @@ public record BootstrapFlags(
         boolean checks,
         BooleanSupplier verifiesCallers) {
 
-    static BootstrapFlags of(
+    public static BootstrapFlags of(
             String name,
             List<URI> urls,
             InitialCluster cluster,
@@ -66,11 +66,11 @@ public record BootstrapFlags(
     }
 
     /** The end of a message about a check, which names the flag that turns it off. {@code auto} refuses that flag. */
-    String checksHint() {
+    public String checksHint() {
         return automatic ? "" : ". A tool that manages the membership can set --membership-checks=false";
     }
 
-    boolean isInitialMember() {
+    public boolean isInitialMember() {
         return self.id() != 0;
     }
 
@@ -78,25 +78,25 @@ public record BootstrapFlags(
      * Whether a server without data consults its peers before it founds a cluster. A sole member at {@code localhost} is
      * exempt, because no other machine can have been its peer.
      */
-    boolean waitsToFound() {
+    public boolean waitsToFound() {
         return automatic || (mayFound && checks && isInitialMember() && !(initial.size() == 1 && isLocal(self)));
     }
 
-    static boolean isLocal(Member member) {
+    public static boolean isLocal(Member member) {
         return hostsOf(member).allMatch("localhost"::equals);
     }
 
-    List<Member> otherInitialMembers() {
+    public List<Member> otherInitialMembers() {
         return initial.stream().filter(member -> member.id() != self.id()).toList();
     }
 
     /** Whether DNS can lead peers to another address than the member's. */
-    static boolean isKnownByName(Member member) {
+    public static boolean isKnownByName(Member member) {
         return hostsOf(member).anyMatch(host -> !host.equals("localhost") && !InetAddresses.isUriInetAddress(host));
     }
 
     /** Whether the responder has the same token and initial members, or those of the same cluster at another size. */
-    boolean isSharedBy(MemberReport response) {
+    public boolean isSharedBy(MemberReport response) {
         List<Member> theirs = response.initial();
         return !theirs.isEmpty() && (containsAll(initial, theirs) || containsAll(theirs, initial));
     }
@@ -108,7 +108,7 @@ public record BootstrapFlags(
      *
      * @param url where the response came from
      */
-    boolean describes(URI url, MemberReport response) {
+    public boolean describes(URI url, MemberReport response) {
         if (response.clusterId() == clusterId() || isSharedBy(response)) {
             return true;
         }
@@ -146,18 +146,18 @@ public record BootstrapFlags(
     }
 
     /** The member at this server's URLs in the responder's list. */
-    Optional<Member> memberAtOwnUrls(MemberReport response) {
+    public Optional<Member> memberAtOwnUrls(MemberReport response) {
         return response.members().stream()
                 .filter(member -> MemberLists.overlap(member, self))
                 .findFirst();
     }
 
-    boolean isAtOwnUrls(MemberReport response) {
+    public boolean isAtOwnUrls(MemberReport response) {
         return MemberLists.overlap(response.responder(), self);
     }
 
     /** Begins this server's report with the facts that come from the flags. */
-    MembersResponse.Builder describe(long memberId, List<URI> urls) {
+    public MembersResponse.Builder describe(long memberId, List<URI> urls) {
         return MembersResponse.newBuilder()
                 .setAppliedIndex(0) // release 7962b72e takes a response without it for that of an older build
                 .setAutomatic(automatic)
@@ -165,7 +165,7 @@ public record BootstrapFlags(
                 .setResponder(new Member(memberId, self.name(), Bootstrap.texts(urls), List.of(), false).toProto());
     }
 
-    static long clusterIdOf(List<Member> initialMembers) {
+    public static long clusterIdOf(List<Member> initialMembers) {
         return ClusterIds.ofCluster(initialMembers.stream().map(Member::id).toList());
     }
 

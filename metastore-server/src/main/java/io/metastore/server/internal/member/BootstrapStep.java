@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** An action that {@link BootstrapMachine}, {@link Placement} or {@link RelatedClusters} asks for. */
-sealed interface BootstrapStep {
+/** An action that {@code BootstrapMachine}, {@code Placement} or {@code RelatedClusters} asks for. */
+public sealed interface BootstrapStep {
 
     /**
      * Sends the request to the contacts, and passes their responses to the machine.
@@ -22,14 +22,14 @@ sealed interface BootstrapStep {
      */
     record Poll(Set<URI> contacts, MembersRequest request, String reason, Map<URI, PeerHeaders> greetings)
             implements BootstrapStep {
-        static final int MAX_CONTACTS = 64;
+        public static final int MAX_CONTACTS = 64;
 
-        Poll(Set<URI> contacts, MembersRequest request, String reason) {
+        public Poll(Set<URI> contacts, MembersRequest request, String reason) {
             this(contacts, request, reason, Map.of());
         }
 
         /** Requests the member list. */
-        static Poll of(List<URI> contacts, String reason) {
+        public static Poll of(List<URI> contacts, String reason) {
             Set<URI> limited = new LinkedHashSet<>(
                     contacts.stream().distinct().limit(MAX_CONTACTS).toList());
             return new Poll(limited, MembersRequest.getDefaultInstance(), reason);
@@ -51,15 +51,15 @@ sealed interface BootstrapStep {
      * @param moved whether it runs as the member although no URL is confirmed; see {@link Seat.Moved}
      */
     record Run(List<URI> listed, List<URI> confirmed, boolean copy, boolean moved) implements BootstrapStep {
-        Run(List<URI> listed, List<URI> confirmed) {
+        public Run(List<URI> listed, List<URI> confirmed) {
             this(listed, confirmed, false, false);
         }
 
-        Run asCopy() {
+        public Run asCopy() {
             return new Run(listed, confirmed, true, false);
         }
 
-        Run asMoved() {
+        public Run asMoved() {
             return new Run(listed, confirmed, false, true);
         }
     }
@@ -69,25 +69,33 @@ sealed interface BootstrapStep {
 
     /** Stores the mark and exits. No other file changes. */
     record Exit(Kind kind, StopMark mark, String reason) implements BootstrapStep {
-        Exit(StopMark mark, String reason) {
+        public Exit(StopMark mark, String reason) {
             this(Kind.OTHER, mark, reason);
         }
 
-        static Exit removed(StopMark mark) {
+        public static Exit removed(StopMark mark) {
             return new Exit(Kind.REMOVED, mark, Bootstrap.REMOVED);
         }
 
-        /** @param advice appended to the message */
-        static Exit dataLost(StopMark mark, long member, String advice) {
+        /**
+         * The member has served, but its data is gone.
+         *
+         * @param advice appended to the message
+         */
+        public static Exit dataLost(StopMark mark, long member, String advice) {
             return new Exit(Kind.DATA_LOST, mark, Bootstrap.dataIsGone(member).getMessage() + advice);
         }
 
-        StartException failure() {
+        public StartException failure() {
             return new StartException(kind, reason, null);
         }
 
-        /** @param has what this member has, and its peers or another cluster lack */
-        static Exit mismatch(StopMark mark, String has) {
+        /**
+         * The member's timeline differs from that of other members.
+         *
+         * @param has what this member has, and its peers or another cluster lack
+         */
+        public static Exit mismatch(StopMark mark, String has) {
             return new Exit(
                     Kind.TIMELINE_MISMATCH,
                     mark,

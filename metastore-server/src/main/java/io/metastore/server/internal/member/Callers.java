@@ -12,21 +12,21 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The servers that have called recently without being admitted, and that a poll should therefore include. Thread-safe. */
-final class Callers {
+public final class Callers {
     /** A member dials its peers twice a second. Members that were added later are known only by these calls. */
-    static final long LISTEN = 2_000;
+    public static final long LISTEN = 2_000;
 
     /** Exceeds a member's longest connect timeout, for which it can be dialing a former address. */
-    static final long REDIAL = 15_000;
+    public static final long REDIAL = 15_000;
 
     private final long memoryMillis;
     private final Map<URI, Long> calledAt = new HashMap<>();
 
-    Callers(long memoryMillis) {
+    public Callers(long memoryMillis) {
         this.memoryMillis = memoryMillis;
     }
 
-    synchronized void add(List<URI> urls, long now) {
+    public synchronized void add(List<URI> urls, long now) {
         for (URI url : urls) {
             if (calledAt.size() < BootstrapStep.Poll.MAX_CONTACTS || calledAt.containsKey(url)) {
                 calledAt.put(url, now);
@@ -35,7 +35,7 @@ final class Callers {
     }
 
     /** Returns the responses from the URLs of these members, and from those that such a response lists. No mere caller has chosen them. */
-    static Map<URI, MemberReport> vouchedBy(List<Member> known, Map<URI, MemberReport> responses) {
+    public static Map<URI, MemberReport> vouchedBy(List<Member> known, Map<URI, MemberReport> responses) {
         Map<URI, MemberReport> vouched = new TreeMap<>();
         Deque<URI> named = new ArrayDeque<>(MemberLists.urlsOf(known));
         while (!named.isEmpty()) {
@@ -49,7 +49,7 @@ final class Callers {
     }
 
     /** Returns a sorted copy. */
-    synchronized Set<URI> recent(long now) {
+    public synchronized Set<URI> recent(long now) {
         calledAt.values().removeIf(called -> now - called > memoryMillis);
         return new TreeSet<>(calledAt.keySet());
     }

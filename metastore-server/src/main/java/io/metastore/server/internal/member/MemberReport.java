@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * @param members its member list; empty until it has applied one
  * @param timeline null until it is committed, and below feature level 4
  */
-record MemberReport(
+public record MemberReport(
         MembersResponse message,
         Member responder,
         List<Member> members,
         @Nullable TimelineClaim timeline) {
 
-    static MemberReport of(MembersResponse message) {
+    public static MemberReport of(MembersResponse message) {
         return new MemberReport(
                 message,
                 Member.fromProto(message.getResponder()),
@@ -34,15 +34,15 @@ record MemberReport(
                 decode(message.getHistory()));
     }
 
-    static Map<URI, MemberReport> of(Map<URI, MembersResponse> responses) {
+    public static Map<URI, MemberReport> of(Map<URI, MembersResponse> responses) {
         return new LinkedHashMap<>(Maps.transformValues(responses, response -> of(response)));
     }
 
-    static List<io.metastore.api.rpc.Member> encode(List<Member> members) {
+    public static List<io.metastore.api.rpc.Member> encode(List<Member> members) {
         return members.stream().map(Member::toProto).toList();
     }
 
-    static String encode(@Nullable TimelineClaim claim) {
+    public static String encode(@Nullable TimelineClaim claim) {
         return claim != null && claim.committed() ? claim.encode() : "";
     }
 
@@ -59,109 +59,109 @@ record MemberReport(
     }
 
     /** Returns a changed copy. */
-    MemberReport with(UnaryOperator<MembersResponse.Builder> change) {
+    public MemberReport with(UnaryOperator<MembersResponse.Builder> change) {
         return of(change.apply(message.toBuilder()).build());
     }
 
-    long clusterId() {
+    public long clusterId() {
         return message.getClusterId();
     }
 
     /** Its {@code --initial-cluster}, with the IDs that derive from its token; empty if unknown. */
-    List<Member> initial() {
+    public List<Member> initial() {
         return decode(message.getInitialMembersList());
     }
 
     /** The members that it has dropped by a force or a restore. */
-    List<Member> former() {
+    public List<Member> former() {
         return decode(message.getFormerMembersList());
     }
 
-    /** See {@link RelatedClusters#founderToCall}. */
+    /** See {@code RelatedClusters.founderToCall}. */
     List<Member> founder() {
         return decode(message.getSoleFounderList());
     }
 
-    long appliedIndex() {
+    public long appliedIndex() {
         return message.getAppliedIndex();
     }
 
-    boolean automatic() {
+    public boolean automatic() {
         return message.getAutomatic();
     }
 
-    boolean noData() {
+    public boolean noData() {
         return message.getNoData();
     }
 
-    boolean restores() {
+    public boolean restores() {
         return message.getRestores();
     }
 
-    boolean serving() {
+    public boolean serving() {
         return message.getServingMillis() > 0;
     }
 
-    boolean provisional() {
+    public boolean provisional() {
         return message.getProvisional();
     }
 
-    long waitingProcess() {
+    public long waitingProcess() {
         return message.getStartingProcess();
     }
 
-    long id() {
+    public long id() {
         return responder.id();
     }
 
-    List<URI> urls() {
+    public List<URI> urls() {
         return PeerUrls.of(responder);
     }
 
-    boolean waitsForCluster() {
+    public boolean waitsForCluster() {
         return clusterId() == 0;
     }
 
-    boolean waitsForPlace() {
+    public boolean waitsForPlace() {
         return waitingProcess() != 0;
     }
 
-    boolean isLeader() {
+    public boolean isLeader() {
         return message.getLeader() && !members.isEmpty();
     }
 
-    Optional<Member> find(long member) {
+    public Optional<Member> find(long member) {
         return members.stream().filter(one -> one.id() == member).findFirst();
     }
 
     /** The peer URLs that its list has for a member; empty if it lacks the member. */
-    List<URI> urlsOf(long member) {
+    public List<URI> urlsOf(long member) {
         return find(member).map(PeerUrls::of).orElse(List.of());
     }
 
-    List<Member> voters() {
+    public List<Member> voters() {
         return members.stream().filter(member -> !member.learner()).toList();
     }
 
     /** Whether the responder runs where its own list has it. */
-    boolean runsAtItsUrls() {
+    public boolean runsAtItsUrls() {
         return PeerUrls.overlap(urlsOf(id()), urls());
     }
 
     /** Whether its member list is older than the other's. */
-    boolean isOlderThan(MemberReport other) {
+    public boolean isOlderThan(MemberReport other) {
         return appliedIndex() < other.appliedIndex();
     }
 
     /** The entry of the other responder among the members that this one has dropped by a force. */
-    Optional<Member> dropped(MemberReport other) {
+    public Optional<Member> dropped(MemberReport other) {
         return former().stream()
                 .filter(member -> member.id() == other.id() && !other.noData())
                 .findFirst();
     }
 
     /** True unless the reports show a difference. Below feature level 4, only the former members show a force. */
-    boolean hasTimelineOf(MemberReport other) {
+    public boolean hasTimelineOf(MemberReport other) {
         return isOfTimeline(other.clusterId(), other.timeline)
                 && dropped(other).isEmpty()
                 && other.dropped(this).isEmpty();

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 public record Seat(Identity identity, List<Member> members, List<URI> announced, Place place, List<Member> former) {
 
-    sealed interface Place {}
+    public sealed interface Place {}
 
     /**
      * The server runs at a listed URL, or its directory lists none. This is the usual case.
@@ -26,7 +26,7 @@ public record Seat(Identity identity, List<Member> members, List<URI> announced,
      * @param withheld further URLs of its flags, which it claims only after a member update. If m1 is listed at A and
      *     advertises A and B, it may be a clone, so m2 must not learn of B from it
      */
-    record AtItsPlace(List<URI> withheld) implements Place {}
+    public record AtItsPlace(List<URI> withheld) implements Place {}
 
     /**
      * The server runs as the member although its flags name no listed URL. For example, m1 is listed at A and starts
@@ -35,8 +35,8 @@ public record Seat(Identity identity, List<Member> members, List<URI> announced,
      *
      * @param listed it announces these until it has caught up, and from then on those of the current list
      */
-    record Moved(List<URI> listed) implements Place {
-        Moved {
+    public record Moved(List<URI> listed) implements Place {
+        public Moved {
             assert !listed.isEmpty();
         }
     }
@@ -45,8 +45,8 @@ public record Seat(Identity identity, List<Member> members, List<URI> announced,
      * The only voter runs at no listed URL, so it may be a copy. For example, m1 is listed at A and starts at B. It serves
      * clients, but neither dials its learner m2 nor adds a member, because they would follow a copy.
      */
-    record Displaced(List<URI> listed) implements Place {
-        Displaced {
+    public record Displaced(List<URI> listed) implements Place {
+        public Displaced {
             assert !listed.isEmpty();
         }
     }
@@ -55,8 +55,8 @@ public record Seat(Identity identity, List<Member> members, List<URI> announced,
      * The force of this start gives the member new URLs. For example, a copy of m1 is forced at B. If it kept the URL A,
      * a new member m2 would dial the original. A force that keeps the URLs is at its place, or displaced.
      */
-    record Forced(List<URI> newUrls) implements Place {
-        Forced {
+    public record Forced(List<URI> newUrls) implements Place {
+        public Forced {
             assert !newUrls.isEmpty();
         }
     }
@@ -67,17 +67,17 @@ public record Seat(Identity identity, List<Member> members, List<URI> announced,
     }
 
     /** The listed URLs of a {@link Moved} server; otherwise none. */
-    List<URI> listedIfMoved() {
+    public List<URI> listedIfMoved() {
         return place instanceof Moved moved ? moved.listed : List.of();
     }
 
     /** Whether the server is {@link Displaced}, and no member update in this list has ended that. */
-    boolean isDisplacedIn(List<Member> list) {
+    public boolean isDisplacedIn(List<Member> list) {
         return place instanceof Displaced displaced && PeerUrls.overlap(ownUrlsIn(list), displaced.listed);
     }
 
     /** The peer URLs at which this server says that it runs, given a member list. */
-    List<URI> claimedUrls(List<Member> list) {
+    public List<URI> claimedUrls(List<Member> list) {
         List<URI> own = ownUrlsIn(list);
         return switch (place) {
             case Moved(var listed) -> MemberLists.union(announced, own.isEmpty() ? listed : own);

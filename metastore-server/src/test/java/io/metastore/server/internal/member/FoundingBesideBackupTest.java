@@ -18,6 +18,7 @@ import io.metastore.server.internal.features.backup.s3.FakeS3;
 import io.metastore.server.internal.features.backup.s3.IsolatedSdk;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Marker;
+import io.metastore.server.internal.member.peers.PollLoop;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;

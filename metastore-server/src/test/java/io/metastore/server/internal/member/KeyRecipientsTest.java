@@ -7,6 +7,8 @@ import io.metastore.server.config.InitialCluster;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
+import io.metastore.server.internal.member.founding.BootstrapMachine;
+import io.metastore.server.internal.member.running.ClusterPeers;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
 import java.util.List;

@@ -7,6 +7,11 @@ import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
+import io.metastore.server.internal.member.copies.Placement;
+import io.metastore.server.internal.member.founding.BootstrapMachine;
+import io.metastore.server.internal.member.running.StopRules;
+import io.metastore.server.internal.member.timeline.RelatedClusters;
+import io.metastore.server.internal.member.timeline.TimelineKeeper;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.PeerException;
@@ -135,7 +140,7 @@ enum PlantedFault {
                 stored.peers());
         return new BootstrapMachine(flags, disk) {
             @Override
-            synchronized BootstrapStep open() {
+            public synchronized BootstrapStep open() {
                 BootstrapStep step = super.open();
                 return fault == LOST_MARK_IS_FINAL && disk.mark() == StopMark.LOST
                         ? new Exit(StopMark.LOST, "its data is gone")
@@ -160,17 +165,17 @@ enum PlantedFault {
             }
 
             @Override
-            boolean isOwnCluster(URI url, MemberReport response) {
+            public boolean isOwnCluster(URI url, MemberReport response) {
                 return fault == ANY_CALLER_IS_A_CONTACT || super.isOwnCluster(url, response);
             }
 
             @Override
-            boolean confirms(Member member, MemberReport response) {
+            public boolean confirms(Member member, MemberReport response) {
                 return fault == ANY_EMPTY_SERVER_CONFIRMS ? response.noData() : super.confirms(member, response);
             }
 
             @Override
-            Optional<String> whyNotListened(Map<URI, MemberReport> responses, long now) {
+            public Optional<String> whyNotListened(Map<URI, MemberReport> responses, long now) {
                 return fault == TWO_SILENT_SECONDS_SUFFICE && now - start >= Callers.LISTEN
                         ? Optional.empty()
                         : super.whyNotListened(responses, now);
@@ -189,7 +194,7 @@ enum PlantedFault {
                 forces,
                 process) {
             @Override
-            BootstrapStep open(long now) {
+            public BootstrapStep open(long now) {
                 return fault == COPY_RUNS_AS_THE_MEMBER && !forces
                         ? new Run(List.of(pod.url), List.of(pod.url))
                         : super.open(now);
@@ -204,7 +209,7 @@ enum PlantedFault {
             }
 
             @Override
-            Map<URI, PeerHeaders> greetingsTo(MemberReport newest, Map<URI, MemberReport> responses) {
+            public Map<URI, PeerHeaders> greetingsTo(MemberReport newest, Map<URI, MemberReport> responses) {
                 return fault == WAITING_MEMBERS_DO_NOT_GREET ? Map.of() : super.greetingsTo(newest, responses);
             }
 
@@ -214,17 +219,17 @@ enum PlantedFault {
             }
 
             @Override
-            boolean isOnlyVoter(MemberReport list) {
+            public boolean isOnlyVoter(MemberReport list) {
                 return fault != LEARNERS_COUNT_AS_VOTERS && super.isOnlyVoter(list);
             }
 
             @Override
-            boolean showsRemoval(MemberReport newest, Map<URI, MemberReport> responses) {
+            public boolean showsRemoval(MemberReport newest, Map<URI, MemberReport> responses) {
                 return fault != REMOVAL_IS_SEEN_ONLY_AT_THE_LISTED_URL && super.showsRemoval(newest, responses);
             }
 
             @Override
-            BootstrapStep guardForce(Run run, Collection<MemberReport> responses) {
+            public BootstrapStep guardForce(Run run, Collection<MemberReport> responses) {
                 return fault == FORCE_IGNORES_RUNNING_MEMBERS ? run : super.guardForce(run, responses);
             }
         };
@@ -234,7 +239,7 @@ enum PlantedFault {
         PlantedFault fault = this;
         return new TimelineKeeper(host, start, inFile) {
             @Override
-            void caughtUp() {
+            public void caughtUp() {
                 if (fault != HISTORY_IS_NOT_STORED) {
                     super.caughtUp();
                 }
@@ -256,19 +261,19 @@ enum PlantedFault {
         PlantedFault fault = this;
         return new StopRules() {
             @Override
-            boolean confirmsRemoval(MemberReport own, URI url, MemberReport reporter) {
+            public boolean confirmsRemoval(MemberReport own, URI url, MemberReport reporter) {
                 boolean listed = MemberLists.urlsOf(own.members()).contains(url);
                 return fault == (listed ? FORCED_SURVIVOR_CAN_REMOVE : ANY_SERVER_CAN_REMOVE)
                         || super.confirmsRemoval(own, url, reporter);
             }
 
             @Override
-            List<Long> established(List<Long> others, MemberReport own, Map<URI, MemberReport> reports) {
+            public List<Long> established(List<Long> others, MemberReport own, Map<URI, MemberReport> reports) {
                 return fault == SURVIVOR_YIELDS_TO_EMPTY_VOTERS ? others : super.established(others, own, reports);
             }
 
             @Override
-            Exit removed(boolean needed) {
+            public Exit removed(boolean needed) {
                 return super.removed(needed || fault == REMOVAL_IS_NOT_STORED);
             }
         };
@@ -284,22 +289,22 @@ enum PlantedFault {
                         ? List.of()
                         : founder) {
             @Override
-            boolean isRelatedWithData(MemberReport own, MemberReport other) {
+            public boolean isRelatedWithData(MemberReport own, MemberReport other) {
                 return fault != ONLY_A_SERVING_MEMBER_HAS_DATA && super.isRelatedWithData(own, other);
             }
 
             @Override
-            boolean hasOutlivedInitialMembers(MemberReport own) {
+            public boolean hasOutlivedInitialMembers(MemberReport own) {
                 return fault != REMOVED_FIRST_MEMBER_IS_NOT_CALLED && super.hasOutlivedInitialMembers(own);
             }
 
             @Override
-            long pauseAfter(long last) {
+            public long pauseAfter(long last) {
                 return super.pauseAfter(fault == POLLS_DO_NOT_BACK_OFF ? 0 : last);
             }
 
             @Override
-            Optional<BootstrapStep> decide(MemberReport own, boolean serves, MemberReport related) {
+            public Optional<BootstrapStep> decide(MemberReport own, boolean serves, MemberReport related) {
                 Optional<BootstrapStep> right = super.decide(own, serves, related);
                 Optional<BootstrapStep> exit = Optional.of(new Exit(StopMark.SUPERSEDED, "planted"));
                 return switch (fault) {

@@ -10,6 +10,7 @@ import io.metastore.api.peer.MembersRequest;
 import io.metastore.internal.tls.PeerSecrets;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.member.peers.SecretKeeper;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import java.io.IOException;

@@ -1,12 +1,13 @@
 package io.metastore.server.internal.member;
 
 import io.metastore.api.log.History;
+import io.metastore.server.internal.member.timeline.TimelineKeeper;
 import io.metastore.server.internal.net.peer.TimelineClaim;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 
-/** Connects the real {@link TimelineKeeper} of a pod to the simulation, as {@link TimelineDriver} does in a server. */
+/** Connects the real {@link TimelineKeeper} of a pod to the simulation, as {@code TimelineDriver} does in a server. */
 final class SimulatedHistory implements TimelineKeeper.Host {
     private final SimulatedPods world;
     private final SimulatedPod pod;

@@ -4,6 +4,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.RefuseWrites;
+import io.metastore.server.internal.member.running.RunningMachine;
 import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
@@ -12,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Connects the real {@link RunningMachine} of a pod to the simulation, as {@link RunningDriver} does in a server. */
+/** Connects the real {@link RunningMachine} of a pod to the simulation, as {@code RunningDriver} does in a server. */
 final class SimulatedHost implements RunningMachine.Host {
     private final SimulatedPods world;
     private final SimulatedPod pod;

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
+import io.metastore.server.internal.member.peers.PeerPort;
 import io.metastore.server.internal.net.peer.ClusterKey;
 import io.metastore.server.internal.net.peer.ClusterView;
 import io.metastore.server.internal.net.peer.Handshake;
@@ -38,7 +39,7 @@ final class SimulatedNetwork {
     boolean losesMessages;
     /** A pod that reaches no other, or null. */
     SimulatedPod cutOff;
-    /** A fault in the handshake, which {@link StopRules} must survive: forced clusters report their dropped members as removed. */
+    /** A fault in the handshake, which {@code StopRules} must survive: forced clusters report their dropped members as removed. */
     boolean forcesReportRemovals;
 
     private final SimulatedPods world;
@@ -337,7 +338,7 @@ final class SimulatedNetwork {
             return listed(member).stream().anyMatch(Bootstrap::hasRun);
         }
 
-        /** A model of {@link DataLossDetector}. */
+        /** A model of {@code DataLossDetector}. */
         @Override
         public boolean remembersServing(long reporter) {
             boolean lost = !pod.volume.served

@@ -5,6 +5,11 @@ import io.metastore.server.config.InitialCluster;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StopMark;
+import io.metastore.server.internal.member.copies.Placement;
+import io.metastore.server.internal.member.founding.BootstrapMachine;
+import io.metastore.server.internal.member.peers.PollLoop;
+import io.metastore.server.internal.member.running.DataLossDetector;
+import io.metastore.server.internal.member.running.RunningMachine;
 import io.metastore.server.internal.net.peer.ClusterKey;
 import io.metastore.server.internal.net.peer.Handshake;
 import io.metastore.server.internal.net.peer.KeyExchange;
@@ -251,7 +256,7 @@ final class SimulatedPod {
         return memoryEngine && !process.replayed ? null : volume.log;
     }
 
-    /** The report that {@link PlacementDriver} reads from the directory. */
+    /** The report that {@code PlacementDriver} reads from the directory. */
     MemberReport stored() {
         return MemberReport.of(process.flags
                 .describe(id(), flagged().urls())

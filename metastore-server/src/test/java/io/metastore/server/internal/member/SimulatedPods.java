@@ -6,6 +6,13 @@ import io.metastore.server.internal.member.BootstrapStep.Exit;
 import io.metastore.server.internal.member.BootstrapStep.Poll;
 import io.metastore.server.internal.member.BootstrapStep.Run;
 import io.metastore.server.internal.member.SimulatedPod.Volume;
+import io.metastore.server.internal.member.copies.Placement;
+import io.metastore.server.internal.member.copies.RestoreWait;
+import io.metastore.server.internal.member.copies.Seating;
+import io.metastore.server.internal.member.founding.BootstrapMachine;
+import io.metastore.server.internal.member.running.RunningMachine;
+import io.metastore.server.internal.member.running.StopRules;
+import io.metastore.server.internal.member.timeline.RelatedClusters;
 import io.metastore.storage.cluster.Member;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,7 +22,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 
 /**
- * Starts and stops pods by the real {@link BootstrapMachine}, {@link Placement}, {@link Seating}, {@link TimelineKeeper}
+ * Starts and stops pods by the real {@link BootstrapMachine}, {@link Placement}, {@link Seating}, {@code TimelineKeeper}
  * and {@link RunningMachine}, and checks the {@link SimulatedOutcomes} in every round. {@link SimulatedNetwork}
  * connects them, and {@link SimulatedRaft} replicates.
  *
@@ -295,7 +302,7 @@ final class SimulatedPods {
         }
     }
 
-    /** As {@link MemberRemovalMonitor} does. */
+    /** As {@code MemberRemovalMonitor} does. */
     private void checkOwnRemoval(SimulatedPod pod) {
         if (pod.runs() && pod.process.host.removed().contains(pod.id())) {
             exit(pod, stopRules.removed(false));

@@ -5,6 +5,8 @@ import io.metastore.raft.internal.storage.VoterMarks;
 import io.metastore.raft.internal.storage.VoterMarks.Position;
 import io.metastore.raft.internal.storage.VoterMarks.Report;
 import io.metastore.server.internal.base.data.PeerUrlFile;
+import io.metastore.server.internal.member.founding.JoinRule;
+import io.metastore.server.internal.member.running.RunningMachine;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.replication.MembershipOrder;
 import io.metastore.server.internal.replication.cluster.ChangeRule;

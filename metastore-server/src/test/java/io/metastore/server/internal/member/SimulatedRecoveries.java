@@ -7,6 +7,7 @@ import io.metastore.raft.internal.storage.VoterMarks.Report;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.features.backup.Origin;
 import io.metastore.server.internal.features.etcdimport.ImportCheck;
+import io.metastore.server.internal.member.timeline.ForcedCluster;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.mvcc.MvccStore;

@@ -12,7 +12,7 @@ import io.metastore.server.internal.base.memory.ClusterLimits;
 import io.metastore.server.internal.base.memory.HeapSpaceGuard;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.member.Seat;
-import io.metastore.server.internal.member.SelfPromotion;
+import io.metastore.server.internal.member.founding.SelfPromotion;
 import io.metastore.server.internal.member.metrics.PeerMetrics;
 import io.metastore.server.internal.member.metrics.PriorityMetrics;
 import io.metastore.server.internal.net.peer.InboundPartitionDetector;

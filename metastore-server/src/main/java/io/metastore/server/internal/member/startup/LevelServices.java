@@ -12,7 +12,7 @@ import io.metastore.server.internal.base.memory.CapacityCheck;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.server.internal.base.memory.MemoryUse;
-import io.metastore.server.internal.member.PeerPort;
+import io.metastore.server.internal.member.peers.PeerPort;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.LevelKeeper;
 import io.metastore.server.internal.services.grpc.auth.AuthSizeLimit;

@@ -3,7 +3,7 @@ package io.metastore.server.internal.member.startup;
 import io.metastore.raft.RaftStartException;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
-import io.metastore.server.internal.member.SecretKeeper;
+import io.metastore.server.internal.member.peers.SecretKeeper;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 

@@ -1,7 +1,7 @@
 package io.metastore.server.internal.member.startup;
 
-import io.metastore.server.internal.member.MemberRemovalMonitor;
-import io.metastore.server.internal.member.RunningDriver;
+import io.metastore.server.internal.member.running.MemberRemovalMonitor;
+import io.metastore.server.internal.member.running.RunningDriver;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.cluster.MemberStore;
 import java.util.Set;

@@ -6,7 +6,7 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.data.StartException.Kind;
 import io.metastore.server.internal.base.data.DataDirectory;
-import io.metastore.server.internal.member.Readmission;
+import io.metastore.server.internal.member.founding.Readmission;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.services.grpc.GrpcServer;
 import io.metastore.storage.engine.EngineException;

@@ -6,7 +6,7 @@ import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
-import io.metastore.server.internal.member.TimelineFile;
+import io.metastore.server.internal.member.timeline.TimelineFile;
 import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.replication.Applier;
 import io.metastore.storage.cluster.FeatureLevel;

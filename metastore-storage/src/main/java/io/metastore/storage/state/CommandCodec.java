@@ -3,14 +3,15 @@ package io.metastore.storage.state;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
-import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnsafeByteOperations;
 import io.metastore.api.log.LogCommand;
 import io.metastore.api.log.LogEntry;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.TxnRequest;
+import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.ClusterVersion;
+import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -18,7 +19,6 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,44 +45,20 @@ public final class CommandCodec {
                     + CodedOutputStream.computeFixed64Size(LogEntry.SEQUENCE_FIELD_NUMBER, 0)
                     + CodedOutputStream.computeUInt32Size(LogEntry.FORMAT_FIELD_NUMBER, FORMAT);
 
-    /**
-     * A command in its log form: field number, content and caller.
-     */
-    private record Payload(
-            int field, MessageLite message, @Nullable MessageLite caller) {
-        Payload(int field, MessageLite message) {
-            this(field, message, null);
-        }
-
-        int size() {
-            int size = CodedOutputStream.computeMessageSize(field, message);
-            return caller == null
-                    ? size
-                    : size + CodedOutputStream.computeMessageSize(LogCommand.CALLER_FIELD_NUMBER, caller);
-        }
-
-        void writeTo(CodedOutputStream out) throws IOException {
-            if (caller != null) {
-                out.writeMessage(LogCommand.CALLER_FIELD_NUMBER, caller);
-            }
-            out.writeMessage(field, message);
-        }
-    }
-
     private CommandCodec() {}
 
     /**
      * The encoded size of the command, excluding the per-entry overhead.
      */
     public static int sizeOf(Command command) {
-        return payloadOf(command).size();
+        return CommandPayload.of(command).size();
     }
 
     public static byte[] encode(long memberId, long sequence, List<Command> commands) {
-        List<Payload> payloads = new ArrayList<>(commands.size());
+        List<CommandPayload> payloads = new ArrayList<>(commands.size());
         int size = ENTRY_HEADER_BYTES;
         for (Command command : commands) {
-            Payload payload = payloadOf(command);
+            CommandPayload payload = CommandPayload.of(command);
             payloads.add(payload);
             int commandSize = payload.size();
             size += 1 + CodedOutputStream.computeUInt32SizeNoTag(commandSize) + commandSize;
@@ -92,7 +68,7 @@ public final class CommandCodec {
         try {
             out.writeFixed64(LogEntry.MEMBER_ID_FIELD_NUMBER, memberId);
             out.writeFixed64(LogEntry.SEQUENCE_FIELD_NUMBER, sequence);
-            for (Payload payload : payloads) {
+            for (CommandPayload payload : payloads) {
                 out.writeUInt32NoTag(COMMAND_TAG);
                 out.writeUInt32NoTag(payload.size());
                 payload.writeTo(out);
@@ -205,106 +181,6 @@ public final class CommandCodec {
         }
     }
 
-    private static Payload payloadOf(Command command) {
-        if (command instanceof Command.Put put) {
-            return new Payload(LogCommand.PUT_FIELD_NUMBER, put.request());
-        }
-        if (command instanceof Command.Txn txn) {
-            return new Payload(LogCommand.TXN_FIELD_NUMBER, txn.request());
-        }
-        if (command instanceof Command.DeleteRange delete) {
-            return new Payload(LogCommand.DELETE_RANGE_FIELD_NUMBER, delete.request());
-        }
-        if (command instanceof Command.Compact compact) {
-            return new Payload(LogCommand.COMPACTION_FIELD_NUMBER, compact.request());
-        }
-        if (command instanceof Command.LeaseGrant grant) {
-            return new Payload(LogCommand.LEASE_GRANT_FIELD_NUMBER, grant.request());
-        }
-        if (command instanceof Command.LeaseRevoke revoke) {
-            return new Payload(LogCommand.LEASE_REVOKE_FIELD_NUMBER, revoke.request());
-        }
-        if (command instanceof Command.LeaseCheckpoint checkpoint) {
-            return new Payload(LogCommand.LEASE_CHECKPOINT_FIELD_NUMBER, checkpoint.request());
-        }
-        if (command instanceof Command.RevokeExpired expired) {
-            return new Payload(
-                    LogCommand.REVOKE_EXPIRED_FIELD_NUMBER,
-                    io.metastore.api.log.RevokeExpired.newBuilder()
-                            .addAllIds(expired.ids())
-                            .setTerm(expired.term())
-                            .build());
-        }
-        if (command instanceof Command.Alarm alarm) {
-            return new Payload(LogCommand.ALARM_FIELD_NUMBER, alarm.request());
-        }
-        if (command instanceof Command.SetClusterVersion set) {
-            return new Payload(
-                    LogCommand.SET_CLUSTER_VERSION_FIELD_NUMBER,
-                    io.metastore.api.log.SetClusterVersion.newBuilder()
-                            .setVersion(set.version())
-                            .build());
-        }
-        if (command instanceof Command.SetDowngrade set) {
-            return new Payload(
-                    LogCommand.SET_DOWNGRADE_FIELD_NUMBER,
-                    io.metastore.api.log.SetDowngrade.newBuilder()
-                            .setTarget(set.target().map(ClusterVersion::full).orElse(""))
-                            .build());
-        }
-        if (command instanceof Command.Asked asked) {
-            Payload payload = payloadOf(asked.command());
-            return new Payload(payload.field, payload.message, callerOf(asked.caller()));
-        }
-        if (command instanceof Command.ChangeAuth auth) {
-            return new Payload(AuthChangeCodec.fieldOf(auth.change()), AuthChangeCodec.messageOf(auth.change()));
-        }
-        if (command instanceof Command.LogIn login) {
-            return new Payload(
-                    LogCommand.LOG_IN_FIELD_NUMBER,
-                    io.metastore.api.log.LogIn.newBuilder()
-                            .setUser(login.user())
-                            .setToken(login.token())
-                            .build());
-        }
-        if (command instanceof Command.LogOut logout) {
-            return payloadOf(new Command.LogIn("", logout.token()));
-        }
-        if (command instanceof Command.Standby standby) {
-            return new Payload(LogCommand.STANDBY_FIELD_NUMBER, standby.step());
-        }
-        if (command instanceof Command.SkipRevisions skip) {
-            return new Payload(
-                    LogCommand.SKIP_REVISIONS_FIELD_NUMBER,
-                    io.metastore.api.log.SkipRevisions.newBuilder()
-                            .setAfter(skip.after())
-                            .setClock(skip.clock())
-                            .build());
-        }
-        if (command instanceof Command.MergeLevels merge) {
-            return new Payload(
-                    LogCommand.NO_OP_FIELD_NUMBER,
-                    io.metastore.api.log.NoOp.newBuilder()
-                            .setLevels(merge.levels())
-                            .build());
-        }
-        if (command instanceof Command.NoOp) {
-            return new Payload(LogCommand.NO_OP_FIELD_NUMBER, io.metastore.api.log.NoOp.getDefaultInstance());
-        }
-        int memberChange = MemberChangeCodec.fieldOf(command);
-        if (memberChange != 0) {
-            return new Payload(memberChange, MemberChangeCodec.messageOf(command));
-        }
-        throw new AssertionError("no log encoding for " + command.getClass());
-    }
-
-    private static io.metastore.api.log.Caller callerOf(Caller caller) {
-        return io.metastore.api.log.Caller.newBuilder()
-                .setUser(caller.user())
-                .setAuthRevision(caller.revision())
-                .build();
-    }
-
     private static Command commandOf(LogCommand command) {
         Command unwrapped = plainCommandOf(command);
         return command.hasCaller()
@@ -323,7 +199,12 @@ public final class CommandCodec {
                 && command.getSetDowngrade().getUnknownFields().isEmpty()
                 && command.getSkipRevisions().getUnknownFields().isEmpty()
                 && command.getLogIn().getUnknownFields().isEmpty()
-                && MemberChangeCodec.isKnown(command)
+                && command.getFoundCluster().getUnknownFields().isEmpty()
+                && command.getAddMember().getUnknownFields().isEmpty()
+                && command.getRemoveMember().getUnknownFields().isEmpty()
+                && command.getUpdateMember().getUnknownFields().isEmpty()
+                && command.getPromoteMember().getUnknownFields().isEmpty()
+                && command.getKeepOnlyMember().getUnknownFields().isEmpty()
                 && (!command.hasStandby() || StandbySteps.isKnown(command.getStandby()))
                 && command.getCaller().getUnknownFields().isEmpty();
         if (!known) {
@@ -342,13 +223,25 @@ public final class CommandCodec {
                         command.getRevokeExpired().getIdsList(),
                         command.getRevokeExpired().getTerm());
             case ALARM -> new Command.Alarm(command.getAlarm());
-            case PUBLISH_MEMBER,
-                    FOUND_CLUSTER,
-                    ADD_MEMBER,
-                    REMOVE_MEMBER,
-                    UPDATE_MEMBER,
-                    PROMOTE_MEMBER,
-                    KEEP_ONLY_MEMBER -> Objects.requireNonNull(MemberChangeCodec.commandOf(command));
+            case PUBLISH_MEMBER -> new Command.PublishMember(Member.fromProto(command.getPublishMember()));
+            case FOUND_CLUSTER ->
+                new Command.FoundCluster(command.getFoundCluster().getMembersList().stream()
+                        .map(Member::fromProto)
+                        .toList());
+            case ADD_MEMBER ->
+                new Command.AddMember(
+                        Member.fromProto(command.getAddMember().getMember()),
+                        command.getAddMember().getMaxLearners());
+            case REMOVE_MEMBER ->
+                new Command.RemoveMember(command.getRemoveMember().getId());
+            case UPDATE_MEMBER ->
+                new Command.UpdateMember(
+                        command.getUpdateMember().getId(),
+                        command.getUpdateMember().getPeerUrlsList());
+            case PROMOTE_MEMBER ->
+                new Command.PromoteMember(command.getPromoteMember().getId());
+            case KEEP_ONLY_MEMBER ->
+                new Command.KeepOnlyMember(command.getKeepOnlyMember().getId());
             case SET_CLUSTER_VERSION ->
                 new Command.SetClusterVersion(command.getSetClusterVersion().getVersion());
             case SET_DOWNGRADE ->
@@ -368,17 +261,22 @@ public final class CommandCodec {
                         ? new Command.LogOut(command.getLogIn().getToken())
                         : new Command.LogIn(
                                 command.getLogIn().getUser(), command.getLogIn().getToken());
-            case AUTH_ENABLE,
-                    AUTH_DISABLE,
-                    AUTH_USER_ADD,
-                    AUTH_USER_DELETE,
-                    AUTH_USER_CHANGE_PASSWORD,
-                    AUTH_USER_GRANT_ROLE,
-                    AUTH_USER_REVOKE_ROLE,
-                    AUTH_ROLE_ADD,
-                    AUTH_ROLE_DELETE,
-                    AUTH_ROLE_GRANT_PERMISSION,
-                    AUTH_ROLE_REVOKE_PERMISSION -> new Command.ChangeAuth(AuthChangeCodec.changeOf(command));
+            case AUTH_ENABLE -> new Command.ChangeAuth(new AuthChange.Enable());
+            case AUTH_DISABLE -> new Command.ChangeAuth(new AuthChange.Disable());
+            case AUTH_USER_ADD -> new Command.ChangeAuth(new AuthChange.AddUser(command.getAuthUserAdd()));
+            case AUTH_USER_DELETE -> new Command.ChangeAuth(new AuthChange.DeleteUser(command.getAuthUserDelete()));
+            case AUTH_USER_CHANGE_PASSWORD ->
+                new Command.ChangeAuth(new AuthChange.ChangePassword(command.getAuthUserChangePassword()));
+            case AUTH_USER_GRANT_ROLE ->
+                new Command.ChangeAuth(new AuthChange.GrantRole(command.getAuthUserGrantRole()));
+            case AUTH_USER_REVOKE_ROLE ->
+                new Command.ChangeAuth(new AuthChange.RevokeRole(command.getAuthUserRevokeRole()));
+            case AUTH_ROLE_ADD -> new Command.ChangeAuth(new AuthChange.AddRole(command.getAuthRoleAdd()));
+            case AUTH_ROLE_DELETE -> new Command.ChangeAuth(new AuthChange.DeleteRole(command.getAuthRoleDelete()));
+            case AUTH_ROLE_GRANT_PERMISSION ->
+                new Command.ChangeAuth(new AuthChange.GrantPermission(command.getAuthRoleGrantPermission()));
+            case AUTH_ROLE_REVOKE_PERMISSION ->
+                new Command.ChangeAuth(new AuthChange.RevokePermission(command.getAuthRoleRevokePermission()));
             case COMMAND_NOT_SET -> throw unknown(command);
         };
     }

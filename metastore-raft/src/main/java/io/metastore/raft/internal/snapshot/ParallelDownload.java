@@ -50,17 +50,13 @@ final class ParallelDownload {
         } finally {
             workers.forEach(CompletableFuture::join);
         }
-        Throwable failure = firstFailure.get();
-        if (failure instanceof UnavailableException e) {
-            throw e;
-        } else if (failure instanceof InterruptedException e) {
-            throw e;
-        } else if (failure instanceof IOException e) {
-            throw e;
-        } else if (failure != null) {
-            throw new IllegalStateException(failure);
-        }
-        return reusedBytes.get();
+        return switch (firstFailure.get()) {
+            case null -> reusedBytes.get();
+            case UnavailableException e -> throw e;
+            case InterruptedException e -> throw e;
+            case IOException e -> throw e;
+            case Throwable other -> throw new IllegalStateException(other);
+        };
     }
 
     private void work() {

@@ -33,15 +33,12 @@ public final class DataFiles {
 
     /** Describes a failure, including the cause that the JDK gives only as the exception type. */
     public static String reasonOf(IOException failure) {
-        if (failure instanceof AccessDeniedException denied) {
-            return "permission denied: " + denied.getFile();
-        }
-        if (failure instanceof NoSuchFileException missing) {
-            return "no such file or directory: " + missing.getFile();
-        }
-        return failure instanceof FileAlreadyExistsException taken
-                ? "not a directory: " + taken.getFile()
-                : String.valueOf(failure.getMessage());
+        return switch (failure) {
+            case AccessDeniedException denied -> "permission denied: " + denied.getFile();
+            case NoSuchFileException missing -> "no such file or directory: " + missing.getFile();
+            case FileAlreadyExistsException taken -> "not a directory: " + taken.getFile();
+            default -> String.valueOf(failure.getMessage());
+        };
     }
 
     /** Removes all access for other users, or logs a warning if that is not permitted. */

@@ -80,14 +80,65 @@ final class RequestDetail {
             case DeleteRangeRequest delete -> onlyRange(delete.getKey(), delete.getRangeEnd());
             case WatchCreateRequest watch -> onlyRange(watch.getKey(), watch.getRangeEnd());
             case CompactionRequest compact -> line.name("compact").value(compact.getRevision());
-            default -> {
-                leases(request);
-                locks(request);
-                users(request);
-                roles(request);
-                members(request);
-                maintenance(request);
+            case LeaseGrantRequest grant -> id("lease", grant.getID());
+            case LeaseRevokeRequest revoke -> id("lease", revoke.getID());
+            case LeaseTimeToLiveRequest timeToLive -> id("lease", timeToLive.getID());
+            case LeaseKeepAliveRequest keepAlive -> id("lease", keepAlive.getID());
+            case LockRequest lock -> {
+                key(lock.getName());
+                id("lease", lock.getLease());
             }
+            case UnlockRequest unlock -> key(unlock.getKey());
+            case CampaignRequest campaign -> {
+                key(campaign.getName());
+                id("lease", campaign.getLease());
+            }
+            case ProclaimRequest proclaim -> key(proclaim.getLeader().getKey());
+            case ResignRequest resign -> key(resign.getLeader().getKey());
+            case LeaderRequest leader -> key(leader.getName());
+            case AuthenticateRequest authenticate -> name("name", authenticate.getName());
+            case AuthUserAddRequest add -> name("name", add.getName());
+            case AuthUserGetRequest get -> name("name", get.getName());
+            case AuthUserDeleteRequest delete -> name("name", delete.getName());
+            case AuthUserChangePasswordRequest change -> name("name", change.getName());
+            case AuthUserGrantRoleRequest grant -> {
+                name("name", grant.getUser());
+                name("role", grant.getRole());
+            }
+            case AuthUserRevokeRoleRequest revoke -> {
+                name("name", revoke.getName());
+                name("role", revoke.getRole());
+            }
+            case AuthRoleAddRequest add -> name("role", add.getName());
+            case AuthRoleGetRequest get -> name("role", get.getRole());
+            case AuthRoleDeleteRequest delete -> name("role", delete.getRole());
+            case AuthRoleGrantPermissionRequest grant -> {
+                name("role", grant.getName());
+                name("permission", grant.getPerm().getPermType().name());
+                onlyRange(grant.getPerm().getKey(), grant.getPerm().getRangeEnd());
+            }
+            case AuthRoleRevokePermissionRequest revoke -> {
+                name("role", revoke.getRole());
+                onlyRange(revoke.getKey(), revoke.getRangeEnd());
+            }
+            case MemberAddRequest add -> name("urls", String.join(",", add.getPeerURLsList()));
+            case MemberUpdateRequest update -> {
+                id("member", update.getID());
+                name("urls", String.join(",", update.getPeerURLsList()));
+            }
+            case MemberRemoveRequest remove -> id("member", remove.getID());
+            case MemberPromoteRequest promote -> id("member", promote.getID());
+            case MoveLeaderRequest move -> id("member", move.getTargetID());
+            case AlarmRequest alarm -> {
+                name("action", alarm.getAction().name());
+                name("alarm", alarm.getAlarm().name());
+                id("member", alarm.getMemberID());
+            }
+            case DowngradeRequest downgrade -> {
+                name("action", downgrade.getAction().name());
+                name("version", downgrade.getVersion());
+            }
+            default -> {}
         }
     }
 
@@ -114,99 +165,6 @@ final class RequestDetail {
                 case REQUEST_TXN -> txn(operation.getRequestTxn());
                 case REQUEST_NOT_SET -> {}
             }
-        }
-    }
-
-    private void leases(MessageLite request) throws IOException {
-        if (request instanceof LeaseGrantRequest grant) {
-            id("lease", grant.getID());
-        } else if (request instanceof LeaseRevokeRequest revoke) {
-            id("lease", revoke.getID());
-        } else if (request instanceof LeaseTimeToLiveRequest timeToLive) {
-            id("lease", timeToLive.getID());
-        } else if (request instanceof LeaseKeepAliveRequest keepAlive) {
-            id("lease", keepAlive.getID());
-        }
-    }
-
-    private void locks(MessageLite request) throws IOException {
-        if (request instanceof LockRequest lock) {
-            key(lock.getName());
-            id("lease", lock.getLease());
-        } else if (request instanceof UnlockRequest unlock) {
-            key(unlock.getKey());
-        } else if (request instanceof CampaignRequest campaign) {
-            key(campaign.getName());
-            id("lease", campaign.getLease());
-        } else if (request instanceof ProclaimRequest proclaim) {
-            key(proclaim.getLeader().getKey());
-        } else if (request instanceof ResignRequest resign) {
-            key(resign.getLeader().getKey());
-        } else if (request instanceof LeaderRequest leader) {
-            key(leader.getName());
-        }
-    }
-
-    private void users(MessageLite request) throws IOException {
-        if (request instanceof AuthenticateRequest authenticate) {
-            name("name", authenticate.getName());
-        } else if (request instanceof AuthUserAddRequest add) {
-            name("name", add.getName());
-        } else if (request instanceof AuthUserGetRequest get) {
-            name("name", get.getName());
-        } else if (request instanceof AuthUserDeleteRequest delete) {
-            name("name", delete.getName());
-        } else if (request instanceof AuthUserChangePasswordRequest change) {
-            name("name", change.getName());
-        } else if (request instanceof AuthUserGrantRoleRequest grant) {
-            name("name", grant.getUser());
-            name("role", grant.getRole());
-        } else if (request instanceof AuthUserRevokeRoleRequest revoke) {
-            name("name", revoke.getName());
-            name("role", revoke.getRole());
-        }
-    }
-
-    private void roles(MessageLite request) throws IOException {
-        if (request instanceof AuthRoleAddRequest add) {
-            name("role", add.getName());
-        } else if (request instanceof AuthRoleGetRequest get) {
-            name("role", get.getRole());
-        } else if (request instanceof AuthRoleDeleteRequest delete) {
-            name("role", delete.getRole());
-        } else if (request instanceof AuthRoleGrantPermissionRequest grant) {
-            name("role", grant.getName());
-            name("permission", grant.getPerm().getPermType().name());
-            onlyRange(grant.getPerm().getKey(), grant.getPerm().getRangeEnd());
-        } else if (request instanceof AuthRoleRevokePermissionRequest revoke) {
-            name("role", revoke.getRole());
-            onlyRange(revoke.getKey(), revoke.getRangeEnd());
-        }
-    }
-
-    private void members(MessageLite request) throws IOException {
-        if (request instanceof MemberAddRequest add) {
-            name("urls", String.join(",", add.getPeerURLsList()));
-        } else if (request instanceof MemberUpdateRequest update) {
-            id("member", update.getID());
-            name("urls", String.join(",", update.getPeerURLsList()));
-        } else if (request instanceof MemberRemoveRequest remove) {
-            id("member", remove.getID());
-        } else if (request instanceof MemberPromoteRequest promote) {
-            id("member", promote.getID());
-        } else if (request instanceof MoveLeaderRequest move) {
-            id("member", move.getTargetID());
-        }
-    }
-
-    private void maintenance(MessageLite request) throws IOException {
-        if (request instanceof AlarmRequest alarm) {
-            name("action", alarm.getAction().name());
-            name("alarm", alarm.getAlarm().name());
-            id("member", alarm.getMemberID());
-        } else if (request instanceof DowngradeRequest downgrade) {
-            name("action", downgrade.getAction().name());
-            name("version", downgrade.getVersion());
         }
     }
 

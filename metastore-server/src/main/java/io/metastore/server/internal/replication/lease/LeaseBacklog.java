@@ -41,14 +41,13 @@ final class LeaseBacklog {
     }
 
     private void add(Command command, long index) {
-        if (command instanceof Command.Asked asked) {
-            add(asked.command(), index);
-        } else if (command instanceof Command.LeaseRevoke revoke) {
-            lastChangeIndex.put(revoke.request().getID(), index);
-        } else if (command instanceof Command.RevokeExpired expired) {
-            expired.ids().forEach(id -> lastChangeIndex.put(id, index));
-        } else if (command instanceof Command.LeaseCheckpoint checkpoint) {
-            checkpoint.request().getCheckpointsList().forEach(lease -> lastChangeIndex.put(lease.getID(), index));
+        switch (command) {
+            case Command.Asked asked -> add(asked.command(), index);
+            case Command.LeaseRevoke(var request) -> lastChangeIndex.put(request.getID(), index);
+            case Command.RevokeExpired expired -> expired.ids().forEach(id -> lastChangeIndex.put(id, index));
+            case Command.LeaseCheckpoint(var request) ->
+                request.getCheckpointsList().forEach(lease -> lastChangeIndex.put(lease.getID(), index));
+            default -> {}
         }
     }
 }

@@ -276,24 +276,22 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     }
 
     private CompletableFuture<Long> renewAsLeader(long id) {
-        Renewal renewal = queue.renew(id);
-        if (renewal instanceof Renewal.Renewed renewed) {
-            renewals.increment();
-            return renewed.clearCheckpoint()
-                    ? checkpoints.clear(id).thenApply(cleared -> renewed.ttlSeconds())
-                    : CompletableFuture.completedFuture(renewed.ttlSeconds());
-        }
-        if (renewal instanceof Renewal.Expiring expiring) {
-            wake();
-            return expiring.gone()
-                    .thenComposeAsync(
-                            gone -> gone ? CompletableFuture.completedFuture(0L) : failed(EtcdError.LEADER_CHANGED),
-                            replies);
-        }
-        if (renewal instanceof Renewal.NotPrimary) {
-            return failed(EtcdError.NOT_PRIMARY_LESSOR);
-        }
-        return CompletableFuture.completedFuture(0L);
+        return switch (queue.renew(id)) {
+            case Renewal.Renewed(long ttlSeconds, boolean clearCheckpoint) -> {
+                renewals.increment();
+                yield clearCheckpoint
+                        ? checkpoints.clear(id).thenApply(cleared -> ttlSeconds)
+                        : CompletableFuture.completedFuture(ttlSeconds);
+            }
+            case Renewal.Expiring(var revoked) -> {
+                wake();
+                yield revoked.thenComposeAsync(
+                        gone -> gone ? CompletableFuture.completedFuture(0L) : failed(EtcdError.LEADER_CHANGED),
+                        replies);
+            }
+            case Renewal.NotPrimary() -> failed(EtcdError.NOT_PRIMARY_LESSOR);
+            case Renewal.Unknown() -> CompletableFuture.completedFuture(0L);
+        };
     }
 
     private static <T> CompletableFuture<T> failed(EtcdError error) {

@@ -26,17 +26,14 @@ final class RequestText {
      * Returns an empty string for non-KV requests.
      */
     static String of(@Nullable Object request) {
-        if (request instanceof PutRequest put) {
-            return cut(text(put));
-        }
-        if (request instanceof TxnRequest txn) {
-            return cut(text(txn));
-        }
-        return request instanceof RangeRequest
-                        || request instanceof DeleteRangeRequest
-                        || request instanceof CompactionRequest
-                ? cut(print((MessageOrBuilder) request))
-                : "";
+        return switch (request) {
+            case PutRequest put -> cut(text(put));
+            case TxnRequest txn -> cut(text(txn));
+            case RangeRequest range -> cut(print(range));
+            case DeleteRangeRequest delete -> cut(print(delete));
+            case CompactionRequest compact -> cut(print(compact));
+            case null, default -> "";
+        };
     }
 
     private static String text(PutRequest put) {

@@ -111,21 +111,13 @@ public final class SlowApplies {
      * Non-KV commands are logged by name only, because they may contain hashes and tokens.
      */
     private static String text(Command command) {
-        if (command instanceof Command.Asked asked) {
-            return text(asked.command());
-        }
-        String name = command.getClass().getSimpleName();
-        if (command instanceof Command.Put put) {
-            return name + ":<" + RequestText.of(put.request()) + ">";
-        }
-        if (command instanceof Command.Txn txn) {
-            return name + ":<" + RequestText.of(txn.request()) + ">";
-        }
-        if (command instanceof Command.DeleteRange delete) {
-            return name + ":<" + RequestText.of(delete.request()) + ">";
-        }
-        return command instanceof Command.Compact compact
-                ? name + ":<" + RequestText.of(compact.request()) + ">"
-                : name;
+        return switch (command) {
+            case Command.Asked asked -> text(asked.command());
+            case Command.Put(var request) -> "Put:<" + RequestText.of(request) + ">";
+            case Command.Txn(var request) -> "Txn:<" + RequestText.of(request) + ">";
+            case Command.DeleteRange(var request) -> "DeleteRange:<" + RequestText.of(request) + ">";
+            case Command.Compact(var request) -> "Compact:<" + RequestText.of(request) + ">";
+            default -> command.getClass().getSimpleName();
+        };
     }
 }

@@ -27,29 +27,22 @@ public final class GrpcErrors {
      */
     public static Status statusOf(Throwable failure) {
         Throwable cause = rootOf(failure);
-        if (cause instanceof EtcdException known) {
-            return known.error().status();
-        }
-        if (cause instanceof ResponseTooLargeException tooLarge) {
-            return Status.RESOURCE_EXHAUSTED.withDescription(
-                    tooLarge.getMessage() + "; read in pages, or raise the member's memory (--memory-budget)");
-        }
-        if (cause instanceof RaftException.Refused refused) {
-            return errorOf(refused).status();
-        }
-        if (cause instanceof RaftException.OutcomeUnknown) {
-            return EtcdError.TIMEOUT_LEADER_FAILED.status();
-        }
-        if (cause instanceof StatusRuntimeException status) {
-            return status.getStatus();
-        }
-        if (cause instanceof StatusException status) {
-            return status.getStatus();
-        }
-        if (!(cause instanceof CancellationException || cause instanceof RejectedExecutionException)) {
-            ServingFailures.INTERNAL.report(cause);
-        }
-        return Status.INTERNAL.withDescription("metastore: " + cause).withCause(cause);
+        return switch (cause) {
+            case EtcdException known -> known.error().status();
+            case ResponseTooLargeException _ ->
+                Status.RESOURCE_EXHAUSTED.withDescription(
+                        cause.getMessage() + "; read in pages, or raise the member's memory (--memory-budget)");
+            case RaftException.Refused refused -> errorOf(refused).status();
+            case RaftException.OutcomeUnknown _ -> EtcdError.TIMEOUT_LEADER_FAILED.status();
+            case StatusRuntimeException status -> status.getStatus();
+            case StatusException status -> status.getStatus();
+            default -> {
+                if (!(cause instanceof CancellationException || cause instanceof RejectedExecutionException)) {
+                    ServingFailures.INTERNAL.report(cause);
+                }
+                yield Status.INTERNAL.withDescription("metastore: " + cause).withCause(cause);
+            }
+        };
     }
 
     /**

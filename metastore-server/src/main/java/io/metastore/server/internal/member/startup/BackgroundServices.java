@@ -97,7 +97,7 @@ record BackgroundServices(
         VoterStatus voter = new VoterStatus(replica);
         threads.repeat(MEMBERSHIP_INTERVAL, voter::tick);
         LeadershipTransfer handover =
-                new LeadershipTransfer(raft, peers, replica.memberId(), threads.timer(), config.electionTimeout());
+                new LeadershipTransfer(raft, peers, replica.memberId(), threads.blocking(), config.electionTimeout());
         PriorityKeeper priority = new PriorityKeeper(
                 replica, handover, config.peers().leaderPriority(), config.electionTimeout(), threads.timer());
         PriorityMetrics.bind(metrics, priority, handover);
@@ -124,7 +124,7 @@ record BackgroundServices(
                 replica.peers(),
                 replica.leader(),
                 proposer,
-                threads.timer(),
+                threads.blocking(),
                 new Membership.Settings(
                         replica.memberId(),
                         config.maxLearners(),
@@ -213,7 +213,12 @@ record BackgroundServices(
         threads.repeat(FenceLog.INTERVAL, new FenceLog(replica.state())::tick);
         CorruptionChecks checks = config.corruptionChecks();
         CorruptionMonitor monitor = new CorruptionMonitor(
-                replica.memberId(), replica.state(), replica.raft(), hashes, replica.proposer()::submit);
+                replica.memberId(),
+                replica.state(),
+                replica.raft(),
+                hashes,
+                replica.proposer()::submit,
+                threads.blocking());
         if (!checks.statesEvery().isZero()) {
             threads.repeat(checks.statesEvery(), monitor::compareStates);
         }

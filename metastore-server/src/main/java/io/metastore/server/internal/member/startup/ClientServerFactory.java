@@ -161,7 +161,7 @@ final class ClientServerFactory {
                                 state,
                                 (requester, command) ->
                                         replica.proposer().submitTogetherFor(requester, List.of(command)),
-                                threads.timer(),
+                                threads.blocking(),
                                 config.requestTimeout().multipliedBy(4)),
                         learner,
                         leader,

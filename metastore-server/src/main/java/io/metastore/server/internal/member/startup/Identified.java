@@ -77,6 +77,7 @@ record Identified(
                 state,
                 network,
                 context.threads().pool("hash-check", 1, HASH_CHECK_QUEUE),
+                context.threads().blocking(),
                 context.config().requestTimeout());
         if (data.marks().isNewlyImported() && !cluster.forced()) {
             locked.listeners().clients().awaitsQuorum(true);

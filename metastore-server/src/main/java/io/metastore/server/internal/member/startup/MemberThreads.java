@@ -1,11 +1,13 @@
 package io.metastore.server.internal.member.startup;
 
 import io.metastore.internal.concurrent.GuardedWorker;
+import io.metastore.server.internal.replication.BlockingCalls;
 import io.metastore.server.internal.replication.LoopContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -24,6 +26,7 @@ final class MemberThreads implements AutoCloseable {
     private final ScheduledExecutorService timer;
     private final LoopContext replies;
     private final ExecutorService admin;
+    private final BlockingCalls blocking;
 
     /**
      * @param prefix the start of every thread name
@@ -35,6 +38,10 @@ final class MemberThreads implements AutoCloseable {
         this.timer = newTimer("maintenance");
         this.replies = LoopContext.shared(pool("reply", 1, Integer.MAX_VALUE));
         this.admin = pool("admin", 1, ADMIN_QUEUE);
+        ExecutorService virtual = Executors.newThreadPerTaskExecutor(
+                Thread.ofVirtual().name(prefix + "call-", 0).factory());
+        executors.add(virtual);
+        this.blocking = new BlockingCalls(virtual);
     }
 
     /** Runs short periodic and delayed tasks. */
@@ -50,6 +57,11 @@ final class MemberThreads implements AutoCloseable {
     /** Runs slow maintenance tasks, one at a time. */
     ExecutorService admin() {
         return admin;
+    }
+
+    /** Gives each rare call that waits a virtual thread. */
+    BlockingCalls blocking() {
+        return blocking;
     }
 
     String prefix() {

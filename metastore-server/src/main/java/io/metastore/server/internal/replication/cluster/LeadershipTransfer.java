@@ -9,11 +9,11 @@ import io.metastore.server.internal.net.peer.PeerMethod;
 import io.metastore.server.internal.net.peer.PeerMethod.Body;
 import io.metastore.server.internal.net.peer.PeerMethod.Codec;
 import io.metastore.server.internal.net.peer.PeerNetwork;
+import io.metastore.server.internal.replication.BlockingCalls;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -39,7 +39,7 @@ public final class LeadershipTransfer {
     private final RaftNode raft;
     private final PeerNetwork peers;
     private final long self;
-    private final ScheduledExecutorService timer;
+    private final BlockingCalls blocking;
     private final Duration electionTimeout;
     private final LeaderHold hold;
     private final AtomicInteger movesInFlight = new AtomicInteger();
@@ -50,11 +50,11 @@ public final class LeadershipTransfer {
     private record Begun(long target, long term, long atNanos) {}
 
     public LeadershipTransfer(
-            RaftNode raft, PeerNetwork peers, long self, ScheduledExecutorService timer, Duration electionTimeout) {
+            RaftNode raft, PeerNetwork peers, long self, BlockingCalls blocking, Duration electionTimeout) {
         this.raft = raft;
         this.peers = peers;
         this.self = self;
-        this.timer = timer;
+        this.blocking = blocking;
         this.electionTimeout = electionTimeout;
         this.hold = new LeaderHold(electionTimeout, System::nanoTime);
         HOLD.serve(peers, term -> {
@@ -75,43 +75,21 @@ public final class LeadershipTransfer {
         if (!raft.members().voters().contains(member)) {
             return CompletableFuture.failedFuture(EtcdError.BAD_LEADER_TRANSFEREE.exception());
         }
-        Move move = new Move(member, abandoned);
         movesInFlight.incrementAndGet();
-        var _ = move.moved.whenComplete((moved, failure) -> movesInFlight.decrementAndGet());
-        if (member == self && pendingTarget().isPresent()) {
-            // Too late for a hold. This check follows the count above, and beginUnlessHeld does both in the other
-            // order.
-            move.moved.completeExceptionally(EtcdError.NOT_LEADER.exception());
-        } else {
-            move.run();
-        }
-        return move.moved;
+        // Too late for a hold. This check follows the count above, and beginUnlessHeld does both in the other order.
+        CompletableFuture<Void> moved = member == self && pendingTarget().isPresent()
+                ? CompletableFuture.failedFuture(EtcdError.NOT_LEADER.exception())
+                : blocking.run(() -> move(member, abandoned));
+        return moved.whenComplete((_, _) -> movesInFlight.decrementAndGet());
     }
 
-    /** A transfer in progress. Used by one thread at a time. */
-    private final class Move implements Runnable {
-        private final long member;
-        private final BooleanSupplier abandoned;
-        private final CompletableFuture<Void> moved = new CompletableFuture<>();
-        private final Backoff backoff = new Backoff(electionTimeout.multipliedBy(2), ChronoUnit.FOREVER.getDuration());
-        private long tryAtNanos = System.nanoTime();
-
-        Move(long member, BooleanSupplier abandoned) {
-            this.member = member;
-            this.abandoned = abandoned;
-        }
-
-        @Override
-        public void run() {
-            Leadership leadership = raft.leadership();
-            if (leadership.leaderMemberId() == member) {
-                requestHold(member, leadership.term());
-                moved.complete(null);
-                return;
-            }
+    private void move(long member, BooleanSupplier abandoned) throws InterruptedException {
+        Backoff backoff = new Backoff(electionTimeout.multipliedBy(2), ChronoUnit.FOREVER.getDuration());
+        long tryAtNanos = System.nanoTime();
+        Leadership leadership = raft.leadership();
+        while (leadership.leaderMemberId() != member) {
             if (abandoned.getAsBoolean()) {
-                moved.completeExceptionally(EtcdError.TIMEOUT_LEADER_TRANSFER.exception());
-                return;
+                throw EtcdError.TIMEOUT_LEADER_TRANSFER.exception();
             }
             long now = System.nanoTime();
             if (!leadership.self()) {
@@ -122,8 +100,10 @@ public final class LeadershipTransfer {
                 requestHold(member, leadership.term() + 1);
                 tryAtNanos = now + backoff.next().toNanos();
             }
-            var _ = timer.schedule(this, POLL_MILLIS, TimeUnit.MILLISECONDS);
+            Thread.sleep(POLL_MILLIS);
+            leadership = raft.leadership();
         }
+        requestHold(member, leadership.term());
     }
 
     private void requestHold(long member, long term) {

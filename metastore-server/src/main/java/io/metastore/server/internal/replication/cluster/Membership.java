@@ -1,10 +1,10 @@
 package io.metastore.server.internal.replication.cluster;
 
+import com.google.common.base.Throwables;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.peer.MemberQuery;
-import io.metastore.internal.concurrent.Completions;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.config.value.HostPort;
 import io.metastore.server.internal.net.peer.PeerMethod;
@@ -12,6 +12,7 @@ import io.metastore.server.internal.net.peer.PeerMethod.Body;
 import io.metastore.server.internal.net.peer.PeerMethod.Codec;
 import io.metastore.server.internal.net.peer.PeerNetwork;
 import io.metastore.server.internal.net.peer.PeerUrls;
+import io.metastore.server.internal.replication.BlockingCalls;
 import io.metastore.server.internal.replication.LeaderCalls;
 import io.metastore.server.internal.replication.MembershipOrder;
 import io.metastore.server.internal.replication.OutcomeListener;
@@ -33,12 +34,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Changes the member list from any member. Promotions go to the leader, which alone knows a learner's progress (etcd:
@@ -64,7 +63,7 @@ public final class Membership {
     private final PeerNetwork peers;
     private final Proposer proposer;
     private final LeaderCalls.Method<MemberQuery, Body> promotion;
-    private final ScheduledExecutorService timer;
+    private final BlockingCalls blocking;
     private final Settings settings;
     private final LongAdder promotions = new LongAdder();
     private final Map<EtcdError, LongAdder> failedPromotions = new ConcurrentHashMap<>();
@@ -90,15 +89,15 @@ public final class Membership {
             PeerNetwork peers,
             LeaderCalls leader,
             Proposer proposer,
-            ScheduledExecutorService timer,
+            BlockingCalls blocking,
             Settings settings) {
         this.members = members;
         this.raft = raft;
         this.peers = peers;
         this.proposer = proposer;
-        this.timer = timer;
+        this.blocking = blocking;
         this.settings = settings;
-        this.promotion = leader.register(PROMOTE, this::promoteFor);
+        this.promotion = leader.register(PROMOTE, query -> blocking.call(() -> promoteAsLeader(query.getId())));
     }
 
     /** The check of the changes that this member appends as leader. */
@@ -165,7 +164,7 @@ public final class Membership {
             return refused(refusal);
         }
         return committed(requester, new Command.RemoveMember(id))
-                .thenCompose(done -> until(() -> isRemovalComplete(id)));
+                .thenCompose(done -> blocking.run(() -> awaitUntil(() -> isRemovalComplete(id), settings.timeout())));
     }
 
     /** A member learns of its own removal from peers. It stops shortly afterwards, which leaves time to respond. */
@@ -184,40 +183,50 @@ public final class Membership {
     public CompletableFuture<Void> promote(Requester requester, long id) {
         boolean wasLearner = members.find(id).map(Member::learner).orElse(false);
         AtomicBoolean repeated = new AtomicBoolean();
-        return promotion
-                .call(
-                        MemberQuery.newBuilder().setId(id).build(),
-                        settings.timeout(),
-                        requester,
-                        () -> repeated.set(true))
-                .thenCompose(response -> ReadGate.passed(raft.reads()))
-                .exceptionallyCompose(failure -> wasLearner && repeated.get()
-                        ? unlessPromoted(id, failure)
-                        : CompletableFuture.failedFuture(failure));
-    }
-
-    /** A repeated request is refused if its earlier attempt has committed. */
-    private CompletableFuture<Void> unlessPromoted(long id, Throwable refusal) {
-        return ReadGate.passed(raft.reads())
-                .thenCompose(done ->
-                        members.find(id).filter(member -> !member.learner()).isPresent()
-                                ? until(() -> raft.isCommittedVoter(id))
-                                : CompletableFuture.failedFuture(refusal));
-    }
-
-    private CompletableFuture<Void> promoteAsLeader(long id) {
-        if (!raft.leadership().self()) {
-            return refused(EtcdError.NO_LEADER);
-        }
-        return tryToPromote(id).whenComplete((done, failure) -> {
-            if (failure == null) {
-                promotions.increment();
-            } else if (Completions.causeOf(failure) instanceof EtcdException known) {
-                failedPromotions
-                        .computeIfAbsent(known.error(), first -> new LongAdder())
-                        .increment();
+        MemberQuery query = MemberQuery.newBuilder().setId(id).build();
+        CompletableFuture<Body> response =
+                promotion.call(query, settings.timeout(), requester, () -> repeated.set(true));
+        return blocking.run(() -> {
+            try {
+                response.get();
+                ReadGate.passed(raft.reads()).get();
+            } catch (ExecutionException refusal) {
+                // A repeated request is refused if its earlier attempt has committed.
+                if (!(wasLearner && repeated.get() && isPromoted(id))) {
+                    throw refusal;
+                }
+                awaitUntil(() -> raft.isCommittedVoter(id), settings.timeout());
             }
         });
+    }
+
+    private boolean isPromoted(long id) throws InterruptedException, ExecutionException {
+        ReadGate.passed(raft.reads()).get();
+        return members.find(id).filter(member -> !member.learner()).isPresent();
+    }
+
+    private Body promoteAsLeader(long id) throws InterruptedException, ExecutionException {
+        awaitUntil(() -> !mayHaveCaughtUp(id), settings.heartbeat().multipliedBy(PROGRESS_HEARTBEATS));
+        if (!raft.leadership().self()) {
+            throw EtcdError.NO_LEADER.exception();
+        }
+        try {
+            Member known = members.find(id).orElseThrow(EtcdError.MEMBER_NOT_FOUND::exception);
+            if (known.learner() && !isReady(id)) {
+                throw EtcdError.LEARNER_NOT_READY.exception();
+            }
+            proposer.submitOnce(new Command.PromoteMember(id)).get().orThrow();
+        } catch (EtcdException | ExecutionException failure) {
+            if (Throwables.getRootCause(failure) instanceof EtcdException known) {
+                failedPromotions
+                        .computeIfAbsent(known.error(), _ -> new LongAdder())
+                        .increment();
+            }
+            throw failure;
+        }
+        awaitUntil(() -> raft.isCommittedVoter(id), settings.timeout());
+        promotions.increment();
+        return Body.NONE;
     }
 
     /** Learners that this member has promoted as leader. */
@@ -228,19 +237,6 @@ public final class Membership {
     /** How often this member, as leader, has refused to promote a learner, by reason. */
     public Map<EtcdError, LongAdder> failedPromotions() {
         return failedPromotions;
-    }
-
-    private CompletableFuture<Void> tryToPromote(long id) {
-        Member known = members.find(id).orElse(null);
-        if (known == null) {
-            return refused(EtcdError.MEMBER_NOT_FOUND);
-        }
-        if (known.learner() && !isReady(id)) {
-            return refused(EtcdError.LEARNER_NOT_READY);
-        }
-        return proposer.submitOnce(new Command.PromoteMember(id))
-                .thenAccept(Outcome::orThrow)
-                .thenCompose(done -> until(() -> raft.isCommittedVoter(id)));
     }
 
     public boolean isReady(long learner) {
@@ -261,13 +257,6 @@ public final class Membership {
                 && !isReady(id);
     }
 
-    private CompletableFuture<Body> promoteFor(MemberQuery query) {
-        long id = query.getId();
-        return until(() -> !mayHaveCaughtUp(id), settings.heartbeat().multipliedBy(PROGRESS_HEARTBEATS))
-                .thenCompose(known -> promoteAsLeader(id))
-                .thenApply(done -> Body.NONE);
-    }
-
     private CompletableFuture<Void> committed(Requester requester, Command command) {
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         // The leader refuses an entry as a whole.
@@ -275,26 +264,12 @@ public final class Membership {
         return outcome.thenAccept(Outcome::orThrow);
     }
 
-    /**
-     * Completes when the condition holds or the request timeout elapses. A timeout is not a failure: the change is
-     * usually committed already.
-     */
-    private CompletableFuture<Void> until(BooleanSupplier condition) {
-        return until(condition, settings.timeout());
-    }
-
-    private CompletableFuture<Void> until(BooleanSupplier condition, Duration timeout) {
-        CompletableFuture<Void> reached = new CompletableFuture<>();
-        poll(condition, System.nanoTime() + timeout.toNanos(), reached);
-        return reached;
-    }
-
-    private void poll(BooleanSupplier condition, long deadlineNanos, CompletableFuture<Void> reached) {
-        if (condition.getAsBoolean() || System.nanoTime() - deadlineNanos >= 0) {
-            reached.complete(null);
-            return;
+    /** Returns when the condition holds or the timeout elapses. A timeout is not a failure: the change is usually committed already. */
+    private static void awaitUntil(BooleanSupplier condition, Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {
+            Thread.sleep(POLL_MILLIS);
         }
-        var _ = timer.schedule(() -> poll(condition, deadlineNanos, reached), POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static boolean arePeerUrls(List<String> urls) {
@@ -313,8 +288,8 @@ public final class Membership {
         }
     }
 
-    private static <T> CompletableFuture<T> refused(@Nullable EtcdError error) {
-        return CompletableFuture.failedFuture(error == null ? new IllegalStateException("refused") : error.exception());
+    private static <T> CompletableFuture<T> refused(EtcdError error) {
+        return CompletableFuture.failedFuture(error.exception());
     }
 
     private final class LeaderState implements ChangeRule.Leader {

@@ -2,6 +2,7 @@ package io.metastore.server.internal.replication.cluster;
 
 import io.grpc.Status;
 import io.metastore.api.log.MemberProfile;
+import io.metastore.server.internal.replication.BlockingCalls;
 import io.metastore.server.internal.replication.Requester;
 import io.metastore.storage.cluster.FeatureLevel;
 import io.metastore.storage.cluster.Levels;
@@ -13,8 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -27,18 +26,18 @@ public final class Rollback {
 
     private final StateMachine state;
     private final BiFunction<Requester, Command, CompletableFuture<Outcome>> submit;
-    private final ScheduledExecutorService timer;
+    private final BlockingCalls blocking;
     private final Duration timeout;
 
     /** @param timeout how long to wait while no member makes progress */
     public Rollback(
             StateMachine state,
             BiFunction<Requester, Command, CompletableFuture<Outcome>> submit,
-            ScheduledExecutorService timer,
+            BlockingCalls blocking,
             Duration timeout) {
         this.state = state;
         this.submit = submit;
-        this.timer = timer;
+        this.blocking = blocking;
         this.timeout = timeout;
     }
 
@@ -51,18 +50,17 @@ public final class Rollback {
     /** Fails unless the cluster can go to the level. */
     public CompletableFuture<Void> validate(Requester requester, int level) {
         // A proposal brings this member up to date.
-        return submit.apply(requester, new Command.NoOp()).thenRunAsync(() -> requireSupported(level), timer);
+        return submit.apply(requester, new Command.NoOp()).thenRun(() -> requireSupported(level));
     }
 
     /** Completes when a release of the level can start on every member's directory. Can be repeated. */
     public CompletableFuture<Void> prepare(Requester requester, int level) {
-        return validate(requester, level)
-                .thenCompose(valid -> hold(requester, level))
-                .thenCompose(held -> {
-                    CompletableFuture<Void> ready = new CompletableFuture<>();
-                    await(level, state.members().levels(), System.nanoTime(), ready);
-                    return ready;
-                });
+        CompletableFuture<Void> valid = validate(requester, level);
+        return blocking.run(() -> {
+            valid.get();
+            hold(requester, level).get();
+            awaitMembers(level);
+        });
     }
 
     /** Lets the level rise again. Call it when this member is up to date. */
@@ -91,20 +89,27 @@ public final class Rollback {
                 .thenAccept(Outcome::orThrow);
     }
 
-    private void await(int level, Levels before, long changedNanos, CompletableFuture<Void> ready) {
-        Levels levels = state.members().levels();
-        List<String> pending = pending(levels, level);
-        long since = levels.toRecord().equals(before.toRecord()) ? changedNanos : System.nanoTime();
-        if (levels.hold().getLevel() != level) {
-            ready.completeExceptionally(refusal(
-                    "the hold at feature level " + level + " has ended or changed meanwhile; repeat the command"));
-        } else if (pending.isEmpty()) {
-            ready.complete(null);
-        } else if (System.nanoTime() - since >= timeout.toNanos()) {
-            ready.completeExceptionally(refusal("the cluster is held at feature level " + level + ", but the members "
-                    + pending + " are not ready for an older release; start or remove them, and repeat the command"));
-        } else {
-            var _ = timer.schedule(() -> await(level, levels, since, ready), POLL_MILLIS, TimeUnit.MILLISECONDS);
+    private void awaitMembers(int level) throws InterruptedException {
+        Levels before = state.members().levels();
+        long changedNanos = System.nanoTime();
+        while (true) {
+            Levels levels = state.members().levels();
+            if (levels.hold().getLevel() != level) {
+                throw refusal(
+                        "the hold at feature level " + level + " has ended or changed meanwhile; repeat the command");
+            }
+            List<String> pending = pending(levels, level);
+            if (pending.isEmpty()) {
+                return;
+            }
+            if (!levels.toRecord().equals(before.toRecord())) {
+                before = levels;
+                changedNanos = System.nanoTime();
+            } else if (System.nanoTime() - changedNanos >= timeout.toNanos()) {
+                throw refusal("the cluster is held at feature level " + level + ", but the members " + pending
+                        + " are not ready for an older release; start or remove them, and repeat the command");
+            }
+            Thread.sleep(POLL_MILLIS);
         }
     }
 

@@ -4,17 +4,16 @@ import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.raft.RaftNode;
+import io.metastore.server.internal.replication.BlockingCalls;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
-import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,9 +30,11 @@ public final class CorruptionMonitor {
     private final RaftNode raft;
     private final PeerHashes hashes;
     private final Function<Command, CompletableFuture<?>> submit;
-    private final AtomicLong lastChecked = new AtomicLong();
-    // Confined to the maintenance thread.
+    private final BlockingCalls blocking;
+    // Confined to the comparisons of compactions, which do not overlap.
+    private long lastChecked;
     private long lastErased;
+    // Confined to the maintenance thread.
     private CompletableFuture<?> states = CompletableFuture.completedFuture(null);
     private CompletableFuture<?> compactions = CompletableFuture.completedFuture(null);
 
@@ -45,12 +46,14 @@ public final class CorruptionMonitor {
             StateMachine state,
             RaftNode raft,
             PeerHashes hashes,
-            Function<Command, CompletableFuture<?>> submit) {
+            Function<Command, CompletableFuture<?>> submit,
+            BlockingCalls blocking) {
         this.self = self;
         this.state = state;
         this.raft = raft;
         this.hashes = hashes;
         this.submit = submit;
+        this.blocking = blocking;
     }
 
     /** Maintenance thread: starts a comparison of the current states, on the leader. */
@@ -69,11 +72,11 @@ public final class CorruptionMonitor {
         }
     }
 
-    private CompletableFuture<?> ifLeader(String checkName, Supplier<CompletableFuture<Void>> comparison) {
+    private CompletableFuture<?> ifLeader(String checkName, BlockingCalls.Task comparison) {
         if (!raft.leadership().self() || others().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return comparison.get().exceptionally(failure -> {
+        return blocking.run(comparison).exceptionally(failure -> {
             LOG.warn(
                     "corruption check did not complete what={} reason={}",
                     checkName,
@@ -90,35 +93,29 @@ public final class CorruptionMonitor {
     }
 
     /** All members hash at the same time, because a compaction between their hashes makes them incomparable. */
-    private CompletableFuture<Void> states() {
+    private void states() throws InterruptedException, ExecutionException {
         long revision = state.store().currentRevision();
-        return hashes.here(revision)
-                .thenCombine(hashes.ofState(others(), revision, true), this::judgeStates)
-                .thenCompose(judged -> judged);
-    }
-
-    private CompletableFuture<Void> judgeStates(KvHash before, List<PeerHash> peerHashes) {
-        return ReadGate.passed(raft.reads())
-                .thenCompose(all -> againIfUnchanged(before))
-                .thenAccept(after -> {
-                    Verdict verdict = Verdict.ofStates(self, before, after, peerHashes);
-                    LOG.info(
-                            "finished peer corruption check revision={} complete={} accused={}",
-                            before.hashRevision(),
-                            verdict.complete(),
-                            verdict.accused().size());
-                    if (!verdict.complete()) {
-                        logIncomplete("states", before, peerHashes);
-                    }
-                    reportCorruption(verdict, before, peerHashes);
-                });
+        CompletableFuture<KvHash> own = hashes.here(revision);
+        List<PeerHash> peerHashes = hashes.ofState(others(), revision, true).get();
+        KvHash before = own.get();
+        ReadGate.passed(raft.reads()).get();
+        Verdict verdict = Verdict.ofStates(self, before, againIfUnchanged(before), peerHashes);
+        LOG.info(
+                "finished peer corruption check revision={} complete={} accused={}",
+                before.hashRevision(),
+                verdict.complete(),
+                verdict.accused().size());
+        if (!verdict.complete()) {
+            logIncomplete("states", before, peerHashes);
+        }
+        reportCorruption(verdict, before, peerHashes);
     }
 
     /** A hash of other revisions would be compared with nothing, so only the revisions are read then. */
-    private CompletableFuture<KvHash> againIfUnchanged(KvHash before) {
+    private KvHash againIfUnchanged(KvHash before) throws InterruptedException, ExecutionException {
         KvHash now = new KvHash(
                 before.hash(), state.store().compactedRevision(), state.store().currentRevision());
-        return now.equals(before) ? hashes.here(before.hashRevision()) : CompletableFuture.completedFuture(now);
+        return now.equals(before) ? hashes.here(before.hashRevision()).get() : now;
     }
 
     private static void logIncomplete(String checkName, KvHash localHash, List<PeerHash> peerHashes) {
@@ -129,7 +126,7 @@ public final class CorruptionMonitor {
                 peerHashes);
     }
 
-    private CompletableFuture<Void> compactions() {
+    private void compactions() throws InterruptedException, ExecutionException {
         long newest = state.store().compactedRevision();
         boolean isNewlyErased =
                 newest > lastErased && state.store().compactor().erased(newest).isDone();
@@ -140,36 +137,32 @@ public final class CorruptionMonitor {
                 LOG.warn("compaction hash check did not run: this member stored no hash revision={}", newest);
             }
         }
-        return compactions(stored.iterator());
+        // The newest compaction comes first: if its hash matches on all members, the earlier ones match too.
+        for (KvHash localHash : stored) {
+            if (localHash.hashRevision() <= lastChecked || compareCompaction(localHash)) {
+                return;
+            }
+        }
     }
 
-    /** Compares the newest compaction first: if its hash matches on all members, the earlier ones match too. */
-    private CompletableFuture<Void> compactions(Iterator<KvHash> newestFirst) {
-        if (!newestFirst.hasNext()) {
-            return CompletableFuture.completedFuture(null);
+    /** Returns whether the comparison was complete. */
+    private boolean compareCompaction(KvHash localHash) throws InterruptedException, ExecutionException {
+        List<PeerHash> peerHashes =
+                hashes.ofCompaction(others(), localHash.hashRevision()).get();
+        Verdict verdict = Verdict.ofCompaction(self, localHash, peerHashes);
+        LOG.info(
+                "finished compaction hash check revision={} complete={} accused={}",
+                localHash.hashRevision(),
+                verdict.complete(),
+                verdict.accused().size());
+        if (!verdict.complete()) {
+            logIncomplete("compactions", localHash, peerHashes);
+        } else if (verdict.accused().isEmpty()) {
+            lastChecked = localHash.hashRevision();
+        } else {
+            reportCorruption(verdict, localHash, peerHashes);
         }
-        KvHash localHash = newestFirst.next();
-        if (localHash.hashRevision() <= lastChecked.get()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        return hashes.ofCompaction(others(), localHash.hashRevision()).thenCompose(peerHashes -> {
-            Verdict verdict = Verdict.ofCompaction(self, localHash, peerHashes);
-            LOG.info(
-                    "finished compaction hash check revision={} complete={} accused={}",
-                    localHash.hashRevision(),
-                    verdict.complete(),
-                    verdict.accused().size());
-            if (!verdict.complete()) {
-                logIncomplete("compactions", localHash, peerHashes);
-                return compactions(newestFirst);
-            }
-            if (verdict.accused().isEmpty()) {
-                lastChecked.accumulateAndGet(localHash.hashRevision(), Math::max);
-            } else {
-                reportCorruption(verdict, localHash, peerHashes);
-            }
-            return CompletableFuture.completedFuture(null);
-        });
+        return verdict.complete();
     }
 
     private void reportCorruption(Verdict verdict, KvHash localHash, List<PeerHash> peerHashes) {

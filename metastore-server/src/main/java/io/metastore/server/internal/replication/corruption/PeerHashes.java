@@ -9,6 +9,7 @@ import io.metastore.internal.concurrent.Completions;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.server.internal.net.peer.PeerNetwork;
+import io.metastore.server.internal.replication.BlockingCalls;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -49,6 +51,7 @@ public final class PeerHashes {
     private final StateMachine state;
     private final PeerNetwork peers;
     private final ScheduledExecutorService timer;
+    private final BlockingCalls blocking;
     private final HashJobs jobs;
     private final Duration timeout;
 
@@ -57,10 +60,12 @@ public final class PeerHashes {
      * @param executor computes the hashes
      * @param timeout the timeout of a request to a peer
      */
-    public PeerHashes(StateMachine state, PeerNetwork peers, Executor executor, Duration timeout) {
+    public PeerHashes(
+            StateMachine state, PeerNetwork peers, Executor executor, BlockingCalls blocking, Duration timeout) {
         this.state = state;
         this.peers = peers;
         this.timer = peers.eventLoop().orElseThrow();
+        this.blocking = blocking;
         this.jobs = new HashJobs(this::hashState, executor, timer);
         this.timeout = timeout;
         peers.handle(STATE_HASH, (from, body, reply) -> parse(body, reply, at -> serveState(from, at, reply)));
@@ -85,7 +90,7 @@ public final class PeerHashes {
                 + timeout.multipliedBy(4)
                         .plusSeconds(state.dbSizeInUse() / MIN_BYTES_PER_SECOND)
                         .toNanos();
-        return ofAll(members, member -> poll(member, revision, lagDeadline, deadline));
+        return ofAll(members, member -> blocking.call(() -> poll(member, revision, lagDeadline, deadline)));
     }
 
     /** Requests the hashes that the peers stored for a compaction. The future never fails. */
@@ -103,19 +108,22 @@ public final class PeerHashes {
                 .thenApply(hashes -> List.copyOf(hashes.values()));
     }
 
-    private CompletableFuture<byte[]> poll(long member, long revision, long lagDeadline, long deadline) {
-        return call(member, STATE_HASH, revision).exceptionallyCompose(failure -> {
-            long now = System.nanoTime();
-            boolean repeats = Completions.causeOf(failure) instanceof PeerException known
-                    && ((STILL_HASHING.equals(known.getMessage()) && deadline - now > 0)
-                            || (known.etcdError() == EtcdError.FUTURE_REVISION && lagDeadline - now > 0));
-            if (!repeats) {
-                return CompletableFuture.failedFuture(failure);
+    private byte[] poll(long member, long revision, long lagDeadline, long deadline)
+            throws InterruptedException, ExecutionException {
+        while (true) {
+            try {
+                return call(member, STATE_HASH, revision).get();
+            } catch (ExecutionException failure) {
+                long now = System.nanoTime();
+                boolean repeats = failure.getCause() instanceof PeerException known
+                        && ((STILL_HASHING.equals(known.getMessage()) && deadline - now > 0)
+                                || (known.etcdError() == EtcdError.FUTURE_REVISION && lagDeadline - now > 0));
+                if (!repeats) {
+                    throw failure;
+                }
             }
-            CompletableFuture<Boolean> paused = new CompletableFuture<>();
-            var _ = timer.schedule(() -> paused.complete(true), RETRY_MILLIS, TimeUnit.MILLISECONDS);
-            return paused.thenCompose(done -> poll(member, revision, lagDeadline, deadline));
-        });
+            Thread.sleep(RETRY_MILLIS);
+        }
     }
 
     private CompletableFuture<byte[]> call(long member, String method, long revision) {
@@ -211,15 +219,12 @@ public final class PeerHashes {
     }
 
     private static PeerException errorOf(Throwable cause) {
-        if (cause instanceof PeerException known) {
-            return known;
-        }
-        if (cause instanceof EtcdException known) {
-            return new PeerException(
-                    PeerException.Kind.ETCD_ERROR, known.error().name());
-        }
-        return cause instanceof RejectedExecutionException
-                ? new PeerException(PeerException.Kind.BUSY, "too many requests")
-                : new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(cause.getMessage()));
+        return switch (cause) {
+            case PeerException known -> known;
+            case EtcdException known ->
+                new PeerException(PeerException.Kind.ETCD_ERROR, known.error().name());
+            case RejectedExecutionException _ -> new PeerException(PeerException.Kind.BUSY, "too many requests");
+            default -> new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(cause.getMessage()));
+        };
     }
 }

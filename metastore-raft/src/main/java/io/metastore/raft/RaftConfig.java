@@ -66,7 +66,7 @@ public record RaftConfig(
         }
     }
 
-    public static RaftConfig of(String group, long memberId, List<Long> voters, Path dir) {
+    public static RaftConfig of(String group, long memberId, List<Long> voters, Path dir, PeerTransport transport) {
         return new RaftConfig(
                 group,
                 memberId,
@@ -80,7 +80,7 @@ public record RaftConfig(
                 32 << 20,
                 64L << 20,
                 true,
-                InProcessNetwork.shared(),
+                transport,
                 0);
     }
 
@@ -114,10 +114,6 @@ public record RaftConfig(
         return with(options -> options.fsync = enabled);
     }
 
-    public RaftConfig withTransport(PeerTransport other) {
-        return with(options -> options.transport = other);
-    }
-
     public RaftConfig withSnapshotBytesPerSecond(long rate) {
         return with(options -> options.snapshotBytesPerSecond = rate);
     }
@@ -138,7 +134,7 @@ public record RaftConfig(
                 options.segmentBytes,
                 options.maxInFlightBytes,
                 options.fsync,
-                options.transport,
+                transport,
                 options.snapshotBytesPerSecond);
     }
 
@@ -152,7 +148,6 @@ public record RaftConfig(
         private int segmentBytes;
         private long maxInFlightBytes;
         private boolean fsync;
-        private PeerTransport transport;
         private long snapshotBytesPerSecond;
 
         Options(RaftConfig config) {
@@ -164,7 +159,6 @@ public record RaftConfig(
             segmentBytes = config.segmentBytes;
             maxInFlightBytes = config.maxInFlightBytes;
             fsync = config.fsync;
-            transport = config.transport;
             snapshotBytesPerSecond = config.snapshotBytesPerSecond;
         }
     }

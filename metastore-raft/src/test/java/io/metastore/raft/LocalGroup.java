@@ -52,8 +52,7 @@ public final class LocalGroup implements AutoCloseable {
     }
 
     public RaftConfig config(long id) {
-        return RaftConfig.of("local", id, ids, dirOf(id))
-                .withTransport(transport)
+        return RaftConfig.of("local", id, ids, dirOf(id), transport)
                 .withSegmentBytes(256 << 10)
                 .withTimeouts(electionTimeout, heartbeatInterval)
                 .withReadTimeout(Duration.ofSeconds(1))

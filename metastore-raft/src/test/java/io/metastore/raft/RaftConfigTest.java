@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 class RaftConfigTest {
 
     private static RaftConfig config() {
-        return RaftConfig.of("group", 1, List.of(1L, 2L), Path.of("dir"));
+        return RaftConfig.of("group", 1, List.of(1L, 2L), Path.of("dir"), new InProcessNetwork());
     }
 
     private static MemberNodeOptions options(RaftConfig config) {
@@ -60,15 +60,15 @@ class RaftConfigTest {
 
     @Test
     void rejectsInvalidSettings() {
-        assertThatThrownBy(() -> RaftConfig.of("1 group", 1, List.of(1L), Path.of("dir")))
+        assertThatThrownBy(() -> RaftConfig.of("1 group", 1, List.of(1L), Path.of("dir"), new InProcessNetwork()))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> RaftConfig.of("group", 1, List.of(2L), Path.of("dir")))
+        assertThatThrownBy(() -> RaftConfig.of("group", 1, List.of(2L), Path.of("dir"), new InProcessNetwork()))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> RaftConfig.of("group", 1, List.of(1L, 1L), Path.of("dir")))
+        assertThatThrownBy(() -> RaftConfig.of("group", 1, List.of(1L, 1L), Path.of("dir"), new InProcessNetwork()))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> config().withTimeouts(Duration.ofMillis(100), Duration.ofMillis(100)))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> RaftConfig.of("group", 0, List.of(), Path.of("dir")))
+        assertThatThrownBy(() -> RaftConfig.of("group", 0, List.of(), Path.of("dir"), new InProcessNetwork()))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

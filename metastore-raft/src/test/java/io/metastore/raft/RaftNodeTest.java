@@ -52,7 +52,8 @@ class RaftNodeTest {
     }
 
     private RaftConfig config() {
-        return RaftConfig.of("test", 1, List.of(1L), dir).withSegmentBytes(1 << 20);
+        return RaftConfig.of("test", 1, List.of(1L), dir, new InProcessNetwork())
+                .withSegmentBytes(1 << 20);
     }
 
     private RaftNode start(ReplicatedStateMachine machine) throws Exception {
@@ -418,7 +419,12 @@ class RaftNodeTest {
             CounterMachine replayed = new CounterMachine();
             RaftConfig config = config();
             try (RaftNode node = RaftNode.start(
-                    RaftConfig.of("killed", config.memberId(), config.voters(), killed.resolve(String.valueOf(i))),
+                    RaftConfig.of(
+                            "killed",
+                            config.memberId(),
+                            config.voters(),
+                            killed.resolve(String.valueOf(i)),
+                            new InProcessNetwork()),
                     replayed,
                     (description, cause) -> fatal.add(description))) {
                 node.awaitReady().get(10, TimeUnit.SECONDS);

@@ -33,9 +33,8 @@ class RaftStartTest {
     private final CounterMachine machine = new CounterMachine();
 
     private RaftConfig config(Path dir) {
-        return RaftConfig.of("start", 1, List.of(1L), dir)
-                .withSegmentBytes(1 << 20)
-                .withTransport(new InProcessNetwork());
+        return RaftConfig.of("start", 1, List.of(1L), dir, new InProcessNetwork())
+                .withSegmentBytes(1 << 20);
     }
 
     private Path dir() {

@@ -63,9 +63,8 @@ class PeerRequestsTest {
 
     @BeforeEach
     void start() throws Exception {
-        RaftConfig config = RaftConfig.of(GROUP, FOLLOWER, List.of(FOLLOWER, LEADER), dir)
-                .withTimeouts(Duration.ofSeconds(60), Duration.ofSeconds(1))
-                .withTransport(network);
+        RaftConfig config = RaftConfig.of(GROUP, FOLLOWER, List.of(FOLLOWER, LEADER), dir, network)
+                .withTimeouts(Duration.ofSeconds(60), Duration.ofSeconds(1));
         follower = RaftNode.start(config, machine, (description, cause) -> {}, slowDisk);
     }
 
@@ -252,9 +251,7 @@ class PeerRequestsTest {
     void grantsAPreVoteBeforeItHasAConfiguration() throws Exception {
         follower.close();
         follower = RaftNode.start(
-                RaftConfig.of(GROUP, FOLLOWER, List.of(), dir).withTransport(network),
-                machine,
-                (description, cause) -> {});
+                RaftConfig.of(GROUP, FOLLOWER, List.of(), dir, network), machine, (description, cause) -> {});
 
         assertThat(grantsPreVoteToUnknownCandidate(2, 1)).isTrue();
     }

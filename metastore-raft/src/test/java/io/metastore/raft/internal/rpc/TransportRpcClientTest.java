@@ -12,6 +12,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.metastore.raft.InProcessNetwork;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftObserver;
@@ -158,7 +159,11 @@ class TransportRpcClientTest {
                 new SnapshotRefresh(() -> false, null, System::nanoTime),
                 CommitIndexBroadcaster.of(node),
                 () -> false,
-                new VoteGuard(node, RaftConfig.of("local", LEADER, List.of(LEADER), dir), null, Runnable::run),
+                new VoteGuard(
+                        node,
+                        RaftConfig.of("local", LEADER, List.of(LEADER), dir, new InProcessNetwork()),
+                        null,
+                        Runnable::run),
                 Message::toByteArray)));
         return client;
     }

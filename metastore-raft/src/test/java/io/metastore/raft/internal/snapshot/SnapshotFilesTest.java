@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.metastore.raft.CounterMachine;
 import io.metastore.raft.CounterMachine.Add;
+import io.metastore.raft.InProcessNetwork;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftStartException;
@@ -62,7 +63,8 @@ class SnapshotFilesTest {
 
     @Test
     void refusesToStartIfTheSnapshotsVotersWereAltered() throws Exception {
-        RaftConfig config = RaftConfig.of("snapshot", 0xabc1, List.of(0xabc1L), temp.resolve("member"))
+        RaftConfig config = RaftConfig.of(
+                        "snapshot", 0xabc1, List.of(0xabc1L), temp.resolve("member"), new InProcessNetwork())
                 .withSegmentBytes(1 << 20);
         try (RaftNode node = RaftNode.start(config, new CounterMachine(), (description, cause) -> {})) {
             node.awaitReady().get(10, TimeUnit.SECONDS);
@@ -84,7 +86,7 @@ class SnapshotFilesTest {
     void keepsTheChecksumOfAFileThatTwoSnapshotsShare() throws Exception {
         WithTable machine = new WithTable();
         Files.writeString(machine.table, "unchanging");
-        RaftConfig config = RaftConfig.of("snapshot", 1, List.of(1L), temp.resolve("member"))
+        RaftConfig config = RaftConfig.of("snapshot", 1, List.of(1L), temp.resolve("member"), new InProcessNetwork())
                 .withSegmentBytes(1 << 20);
         try (RaftNode node = RaftNode.start(config, machine, (description, cause) -> {})) {
             node.awaitReady().get(10, TimeUnit.SECONDS);
@@ -126,7 +128,7 @@ class SnapshotFilesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void deletionDuringASnapshotIsFatalOnlyWithFsync(boolean fsync) throws Exception {
-        RaftConfig config = RaftConfig.of("snapshot", 1, List.of(1L), temp.resolve("member"))
+        RaftConfig config = RaftConfig.of("snapshot", 1, List.of(1L), temp.resolve("member"), new InProcessNetwork())
                 .withSegmentBytes(1 << 20)
                 .withFsync(fsync);
         CompletableFuture<String> fatal = new CompletableFuture<>();

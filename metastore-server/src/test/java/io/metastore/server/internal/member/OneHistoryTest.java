@@ -16,6 +16,7 @@ import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.base.metrics.RequestMetrics;
 import io.metastore.server.internal.base.metrics.slowlog.SlowApplies;
 import io.metastore.server.internal.replication.Applier;
+import io.metastore.server.internal.replication.OfflinePeers;
 import io.metastore.server.internal.replication.OwnProposals;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
@@ -211,7 +212,7 @@ class OneHistoryTest extends VolumeScenario {
 
     private static void append(Node stopped, long id, List<Command> commands) throws Exception {
         RaftConfig config =
-                RaftConfig.of("any", id, List.of(), stopped.dataDir().resolve("member/raft"));
+                RaftConfig.of("any", id, List.of(), stopped.dataDir().resolve("member/raft"), new OfflinePeers());
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             Applier empty = new Applier(

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
-import io.metastore.raft.InProcessNetwork;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.internal.base.metrics.Metrics;
@@ -44,7 +43,7 @@ class ProposerWithRaftTest {
     private RaftNode start(StateMachine state) throws Exception {
         SlowApplies slow = new SlowApplies(Duration.ofSeconds(1));
         return RaftNode.start(
-                RaftConfig.of("two", SELF, List.of(SELF, OFFLINE_PEER), dir).withTransport(new InProcessNetwork()),
+                RaftConfig.of("two", SELF, List.of(SELF, OFFLINE_PEER), dir, new OfflinePeers()),
                 new Applier(state, own, slow, metrics, Long.MAX_VALUE),
                 (what, cause) -> {});
     }

@@ -144,14 +144,14 @@ record Replicating(Identified identified, Replica replica) {
                         "cluster-" + Long.toHexString(identity.clusterId()),
                         identity.memberId(),
                         initialMemberIds,
-                        data.raft())
+                        data.raft(),
+                        peers)
                 .withTimeouts(config.electionTimeout(), config.heartbeatInterval())
                 .withReadTimeout(config.requestTimeout())
                 .withSnapshotEvery(config.snapshotEntries(), RAFT_SNAPSHOT_BYTES)
                 .withSnapshotBytesPerSecond(config.snapshotTransferBytes())
                 .withMaxInFlightBytes(context.memory().proposalBytes())
-                .withFsync(config.fsync())
-                .withTransport(peers);
+                .withFsync(config.fsync());
     }
 
     private static ContinuousBackup startBackup(Identified identified, Applier applier) throws IOException {

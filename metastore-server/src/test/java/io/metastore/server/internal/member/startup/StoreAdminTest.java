@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.PutRequest;
-import io.metastore.raft.InProcessNetwork;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.internal.base.metrics.Metrics;
@@ -14,6 +13,7 @@ import io.metastore.server.internal.base.metrics.slowlog.SlowApplies;
 import io.metastore.server.internal.replication.Applier;
 import io.metastore.server.internal.replication.LoopContext;
 import io.metastore.server.internal.replication.MembershipOrder;
+import io.metastore.server.internal.replication.OfflinePeers;
 import io.metastore.server.internal.replication.OwnProposals;
 import io.metastore.server.internal.replication.ProposalGate;
 import io.metastore.server.internal.replication.Proposer;
@@ -55,7 +55,7 @@ class StoreAdminTest {
             var metrics = new RequestMetrics(new Metrics());
             var quota = state.quota(0);
             var applier = new Applier(state, own, new SlowApplies(BOUND), metrics, Long.MAX_VALUE);
-            var config = RaftConfig.of("wipe", 1, List.of(1L), dir).withTransport(new InProcessNetwork());
+            var config = RaftConfig.of("wipe", 1, List.of(1L), dir, new OfflinePeers());
             try (RaftNode raft = RaftNode.start(config, applier, (what, cause) -> {});
                     Proposer proposer = new Proposer(
                             raft,

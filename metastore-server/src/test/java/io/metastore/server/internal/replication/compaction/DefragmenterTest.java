@@ -3,13 +3,13 @@ package io.metastore.server.internal.replication.compaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.metastore.raft.InProcessNetwork;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.base.metrics.RequestMetrics;
 import io.metastore.server.internal.base.metrics.slowlog.SlowApplies;
 import io.metastore.server.internal.replication.Applier;
+import io.metastore.server.internal.replication.OfflinePeers;
 import io.metastore.server.internal.replication.OwnProposals;
 import io.metastore.server.process.Eventually;
 import io.metastore.storage.engine.KvEngine;
@@ -69,7 +69,7 @@ class DefragmenterTest {
         var slow = new SlowApplies(Duration.ofSeconds(1));
         var metrics = new RequestMetrics(new Metrics());
         RaftNode raft = RaftNode.start(
-                RaftConfig.of("defrag", 1, List.of(1L), dir).withTransport(new InProcessNetwork()),
+                RaftConfig.of("defrag", 1, List.of(1L), dir, new OfflinePeers()),
                 new Applier(state, new OwnProposals(1, 64L << 20), slow, metrics, Long.MAX_VALUE),
                 (what, cause) -> {});
         Eventually.await(Duration.ofSeconds(30), () -> "an entry is applied", () -> raft.appliedIndex() > 1);

@@ -18,17 +18,10 @@ import org.jspecify.annotations.Nullable;
 /** A transport for members in one JVM. Uses direct calls and opens no socket. */
 public final class InProcessNetwork implements PeerTransport {
 
-    private static final InProcessNetwork SHARED = new InProcessNetwork();
-
     /** Members of different groups can share an ID; the service checks the group. */
     private final Map<Long, List<Listener>> listeners = new ConcurrentHashMap<>();
 
     private volatile BiPredicate<Long, Long> cut = (from, to) -> false;
-
-    /** The JVM-wide network. */
-    public static InProcessNetwork shared() {
-        return SHARED;
-    }
 
     /** Drops the requests that match {@code predicate}, and their responses, from now on. */
     public void cut(BiPredicate<Long, Long> predicate) {
@@ -93,11 +86,8 @@ public final class InProcessNetwork implements PeerTransport {
         Caller(long self) {
             this.self = self;
             this.from = Long.toHexString(self);
-            timeouts = new ScheduledThreadPoolExecutor(1, task -> {
-                Thread thread = new Thread(task, "raft-call-timeout");
-                thread.setDaemon(true);
-                return thread;
-            });
+            timeouts = new ScheduledThreadPoolExecutor(
+                    1, Thread.ofPlatform().daemon().name("raft-call-timeout").factory());
             timeouts.setRemoveOnCancelPolicy(true);
         }
 

@@ -121,9 +121,9 @@ final class LogRecovery {
         try {
             for (var entry : files.entrySet()) {
                 long id = entry.getKey();
-                if (!segments.isEmpty() && id != segments.get(segments.size() - 1).id + 1) {
+                if (!segments.isEmpty() && id != segments.getLast().id + 1) {
                     throw new LogDamagedException("raft log is damaged: segment %s is missing"
-                            .formatted(Segment.fileOf(dir, segments.get(segments.size() - 1).id + 1)));
+                            .formatted(Segment.fileOf(dir, segments.getLast().id + 1)));
                 }
                 segments.add(Segment.open(entry.getValue(), id));
             }
@@ -150,7 +150,7 @@ final class LogRecovery {
                 continue;
             }
             index.activate(segment, index.last() + 1);
-            sealed = replayed(segment, segment == segments.get(0));
+            sealed = replayed(segment, segment == segments.getFirst());
         }
         if (!segments.isEmpty() && sealed) {
             throw new LogDamagedException("raft log is damaged: segment %s is missing, its predecessor is complete"

@@ -368,7 +368,7 @@ public final class SegmentedLog implements AutoCloseable {
         } finally {
             writeLock.unlock();
         }
-        lastTerm = batch.get(batch.size() - 1).term();
+        lastTerm = batch.getLast().term();
         noteDurable();
         if (active.free() < active.size - active.size / 8 && !supply.isPreparing()) {
             supply.prepare(active.id + 1, options.segmentBytes());

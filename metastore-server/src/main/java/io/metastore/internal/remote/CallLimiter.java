@@ -41,7 +41,7 @@ public final class CallLimiter {
 
     synchronized void setMaxStreams(int streams) {
         maxStreams = streams;
-        maxCalls = Math.max(1, Math.min(MAX_CALLS, Math.max(streams / 2, streams - RESERVED_STREAMS)));
+        maxCalls = Math.clamp(Math.max(streams / 2, streams - RESERVED_STREAMS), 1, MAX_CALLS);
     }
 
     /** The streams that the peer allows on one connection. */

@@ -30,7 +30,7 @@ final class LiveKeyCounter {
 
     /** @param maxBytes the size limit of the table; rebuilding it takes as much again */
     LiveKeyCounter(long maxBytes) {
-        maxSlots = Integer.highestOneBit((int) Math.max(MIN_SLOTS, Math.min(MAX_SLOTS, maxBytes / SLOT_BYTES)));
+        maxSlots = Integer.highestOneBit(Math.clamp(maxBytes / SLOT_BYTES, MIN_SLOTS, MAX_SLOTS));
     }
 
     /** Adds the next change. */

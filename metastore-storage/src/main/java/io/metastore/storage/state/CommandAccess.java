@@ -215,7 +215,7 @@ public final class CommandAccess {
         if (ends.isEmpty()) {
             return true;
         }
-        KeyRange all = new KeyRange(ends.get(0), ends.get(ends.size() - 1).successor());
+        KeyRange all = new KeyRange(ends.getFirst(), ends.getLast().successor());
         return auth.refusalToWrite(caller, all) == null;
     }
 

@@ -1,8 +1,6 @@
 package io.metastore.raft.internal.runtime;
 
-import java.util.Locale;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Makes the daemon threads of one member, named after their role and the member. An exception in one is fatal. */
 public final class ThreadNames {
@@ -16,14 +14,10 @@ public final class ThreadNames {
     }
 
     public ThreadFactory factory(String role) {
-        AtomicInteger number = new AtomicInteger();
-        return task -> {
-            Thread thread =
-                    new Thread(task, String.format(Locale.ROOT, "%s-%s-%d", role, member, number.incrementAndGet()));
-            thread.setDaemon(true);
-            thread.setUncaughtExceptionHandler(
-                    (failedThread, failure) -> fatal.report("thread " + failedThread.getName(), failure));
-            return thread;
-        };
+        return Thread.ofPlatform()
+                .daemon()
+                .name(role + "-" + member + "-", 1)
+                .uncaughtExceptionHandler((thread, failure) -> fatal.report("thread " + thread.getName(), failure))
+                .factory();
     }
 }

@@ -17,7 +17,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
  */
 public final class ReadIndexHeartbeats {
 
-    private static final ThreadLocal<Boolean> IN_ROUND = ThreadLocal.withInitial(() -> false);
+    private static final ScopedValue<Boolean> IN_ROUND = ScopedValue.newInstance();
 
     private static final ErrorResponse REJECTED = ErrorResponse.newBuilder()
             .setErrorCode(RaftError.EPERM.getNumber())
@@ -28,18 +28,12 @@ public final class ReadIndexHeartbeats {
 
     /** Runs {@code round}, which sends its heartbeats on this thread. */
     static void send(Runnable round) {
-        boolean outer = IN_ROUND.get();
-        IN_ROUND.set(true);
-        try {
-            round.run();
-        } finally {
-            IN_ROUND.set(outer);
-        }
+        ScopedValue.where(IN_ROUND, true).run(round);
     }
 
     /** The callback to use for a heartbeat that this thread is sending. */
     public static InvokeCallback guard(InvokeCallback callback) {
-        if (!IN_ROUND.get()) {
+        if (!IN_ROUND.isBound()) {
             return callback;
         }
         return (response, failure) -> {

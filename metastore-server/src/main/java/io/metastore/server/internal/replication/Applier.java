@@ -125,7 +125,7 @@ public final class Applier implements ReplicatedStateMachine {
         workingSince = clock;
         slow.clocks().apply().start(clock);
         answerBytes = 0;
-        CommittedEntry last = batch.get(batch.size() - 1);
+        CommittedEntry last = batch.getLast();
         for (CommittedEntry entry : batch) {
             List<Command> commands;
             CommandProposal proposal = ownOf(entry);

@@ -141,9 +141,7 @@ public final class RotatingFile extends OutputStream {
         out = next;
         bytes = Files.size(file);
         if (cleanupThread == null || !cleanupThread.isAlive()) {
-            cleanupThread = new Thread(this::compressAndPrune, "log-files");
-            cleanupThread.setDaemon(true);
-            cleanupThread.start();
+            cleanupThread = Thread.ofPlatform().daemon().name("log-files").start(this::compressAndPrune);
         }
     }
 

@@ -94,7 +94,7 @@ public final class HeapSizer {
     /** Call every {@link #INTERVAL}. */
     public void tick() {
         sinceCollection = sinceCollection.plus(INTERVAL);
-        backlog = Math.max(0, Math.min(BUSY_BYTES, backlog + heap.takeAllocatedBytes() - LIGHT_BYTES_PER_TICK));
+        backlog = Math.clamp(backlog + heap.takeAllocatedBytes() - LIGHT_BYTES_PER_TICK, 0, BUSY_BYTES);
         busy = backlog == BUSY_BYTES || (busy && backlog > 0);
         if (largeRequest.getAsBoolean()) {
             // Its objects are live. If the JVM starts a full GC, let it grow the heap enough to avoid another.

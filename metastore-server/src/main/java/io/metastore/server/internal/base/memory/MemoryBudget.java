@@ -100,12 +100,12 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
 
     /** The largest request that can be received, replicated and applied. Every budget serves etcd's default. */
     public int maxRequestBytes() {
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(2 * MIB, heapBytes / HEAP_BYTES_PER_REQUEST_BYTE));
+        return (int) Math.clamp(heapBytes / HEAP_BYTES_PER_REQUEST_BYTE, 2 * MIB, Integer.MAX_VALUE);
     }
 
     /** The default limit on client connections, whose state and first calls are outside the account. */
     public int maxConnections() {
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(1024, heapBytes / (32 << 10)));
+        return Math.clamp(heapBytes / (32 << 10), 1024, Integer.MAX_VALUE);
     }
 
     /** Audit lines that wait for the disk. */

@@ -57,7 +57,7 @@ final class EtcdWal implements AutoCloseable {
             throw new IOException("there is no WAL in " + directory + ": pass the --wal-dir that etcd used, or restore"
                     + " member/snap/db with metastore snapshot restore --skip-hash-check");
         }
-        FileChannel last = FileChannel.open(segments.get(segments.size() - 1));
+        FileChannel last = FileChannel.open(segments.getLast());
         try {
             if (last.tryLock(0, Long.MAX_VALUE, true) == null) {
                 throw new IOException("etcd is still running on " + directory + ": stop it first");
@@ -76,7 +76,7 @@ final class EtcdWal implements AutoCloseable {
                 readSegment(segment, channel, false, visitor);
             }
         }
-        readSegment(segments.get(segments.size() - 1), last, true, visitor);
+        readSegment(segments.getLast(), last, true, visitor);
     }
 
     private void readSegment(Path file, FileChannel channel, boolean mayBeTorn, Visitor visitor) throws IOException {

@@ -120,7 +120,7 @@ final class LocalSpace {
 
     /** The size of the largest watch response that the heap can take. */
     int maxResponseBytes() {
-        return (int) Math.min(MAX_RESPONSE_BYTES, Math.max(MIN_RESPONSE_BYTES, heapBytes / RESPONSE_HEAP_SHARE));
+        return (int) Math.clamp(heapBytes / RESPONSE_HEAP_SHARE, MIN_RESPONSE_BYTES, MAX_RESPONSE_BYTES);
     }
 
     EventBuffer newEventBuffer() throws IOException {

@@ -100,8 +100,8 @@ final class PreviousStates {
     private void prune() throws IOException {
         List<PreviousState> states = list();
         while (states.size() > KEPT_FILES
-                && System.currentTimeMillis() - states.get(0).getSavedMillis() > MIN_AGE.toMillis()) {
-            Path file = Path.of(states.remove(0).getPath());
+                && System.currentTimeMillis() - states.getFirst().getSavedMillis() > MIN_AGE.toMillis()) {
+            Path file = Path.of(states.removeFirst().getPath());
             Files.deleteIfExists(file);
             LOG.info("deleted a previous state of the standby file={}", file);
         }

@@ -38,7 +38,7 @@ public final class Admission {
 
     /** The initial HTTP/2 window of a stream: the bytes that a client may send before its request is admitted. */
     public int streamWindowBytes() {
-        return (int) Math.max(MIN_WINDOW_BYTES, Math.min(MAX_WINDOW_BYTES, account.capacity() / 2048));
+        return Math.clamp(account.capacity() / 2048, MIN_WINDOW_BYTES, MAX_WINDOW_BYTES);
     }
 
     /** Puts admission control in front of gRPC's frame listener. Call it before the handler reads anything. */

@@ -45,7 +45,7 @@ public enum FileDescriptorQuota {
     }
 
     int of(long freeDescriptors) {
-        return (int) Math.max(MINIMUM, Math.min(Integer.MAX_VALUE, freeDescriptors / PARTS * parts));
+        return Math.clamp(freeDescriptors / PARTS * parts, MINIMUM, Integer.MAX_VALUE);
     }
 
     /**

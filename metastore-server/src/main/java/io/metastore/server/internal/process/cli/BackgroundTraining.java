@@ -34,24 +34,20 @@ final class BackgroundTraining {
         if (launcher == null || cache == null) {
             return;
         }
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        TimeUnit.MINUTES.sleep(DELAY_MINUTES);
-                        long free = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
-                                .getFreeMemorySize();
-                        train(Path.of(launcher), Path.of(cache), free);
-                    } catch (IOException failure) {
-                        LOG.info(
-                                "no start-up cache created; run 'metastore train' for faster starts error={}",
-                                failure.toString());
-                    } catch (InterruptedException stopped) {
-                        Thread.currentThread().interrupt();
-                    }
-                },
-                "training");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("training").start(() -> {
+            try {
+                TimeUnit.MINUTES.sleep(DELAY_MINUTES);
+                long free = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                        .getFreeMemorySize();
+                train(Path.of(launcher), Path.of(cache), free);
+            } catch (IOException failure) {
+                LOG.info(
+                        "no start-up cache created; run 'metastore train' for faster starts error={}",
+                        failure.toString());
+            } catch (InterruptedException stopped) {
+                Thread.currentThread().interrupt();
+            }
+        });
     }
 
     /** Does nothing if another process has created the cache or is creating it. */

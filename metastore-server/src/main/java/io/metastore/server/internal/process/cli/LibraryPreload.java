@@ -43,16 +43,12 @@ final class LibraryPreload {
     }
 
     private static void start(String name, Load load) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        load.run();
-                    } catch (GeneralSecurityException ignored) {
-                        // The starting thread gets the same failure and reports it.
-                    }
-                },
-                name);
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name(name).start(() -> {
+            try {
+                load.run();
+            } catch (GeneralSecurityException ignored) {
+                // The starting thread gets the same failure and reports it.
+            }
+        });
     }
 }

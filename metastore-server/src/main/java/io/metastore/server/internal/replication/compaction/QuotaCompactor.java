@@ -164,7 +164,7 @@ public final class QuotaCompactor {
             } else if (store.level(writeBytes) >= START_LEVEL && hasHistory()) {
                 compactOldest(writeBytes);
             }
-            startLevel = Math.max(START_LEVEL, Math.min(1, (1 + store.level(0)) / 2));
+            startLevel = Math.clamp((1 + store.level(0)) / 2, START_LEVEL, 1);
             if (canDisarm()) {
                 store.disarm();
                 LOG.info("disarmed alarm NOSPACE usedPercent={}", usedPercent());

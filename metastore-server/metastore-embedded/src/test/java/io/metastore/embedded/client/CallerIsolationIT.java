@@ -9,6 +9,7 @@ import io.metastore.embedded.recipes.LeaderLatch;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.embedded.testing.TestMember;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -35,7 +36,7 @@ class CallerIsolationIT {
     }
 
     @Test
-    void slowListenersShareABoundedNumberOfThreads() throws Exception {
+    void slowListenersTakeNoPlatformThreads() throws Exception {
         try (TestCluster cluster = TestCluster.start(1)) {
             Set<Thread> threads = ConcurrentHashMap.newKeySet();
             CountDownLatch events = new CountDownLatch(1000);
@@ -47,21 +48,66 @@ class CallerIsolationIT {
 
             cluster.client().put("k", "");
             events.await();
-            assertThat(threads).hasSizeLessThanOrEqualTo(512);
-
-            threads.clear();
             watches.forEach(watch -> watch.whenClosed().thenRun(() -> work(threads, closings)));
             watches.forEach(Watch::close);
             closings.await();
-            assertThat(threads).hasSizeLessThanOrEqualTo(512);
+
+            assertThat(threads).allMatch(Thread::isVirtual);
         }
     }
 
     @Test
-    void lockPassesOnAndItsLossIsReportedWhileAllListenerThreadsAreBlocked() throws Exception {
+    void everyLossIsReportedAlthoughEachReportBlocks() throws Exception {
+        try (TestCluster cluster = TestCluster.start(1)) {
+            Set<Thread> threads = ConcurrentHashMap.newKeySet();
+            CountDownLatch reported = new CountDownLatch(600);
+            Lease lease = cluster.client().grantLease(Duration.ofMinutes(5));
+            List<CompletableFuture<Void>> reports = start(
+                    600,
+                    i -> lease.whenLost().thenRun(() -> {
+                        threads.add(Thread.currentThread());
+                        reported.countDown();
+                        Uninterruptibles.awaitUninterruptibly(reported);
+                    }));
+
+            lease.close();
+
+            reported.await();
+            reports.forEach(CompletableFuture::join);
+            assertThat(threads).filteredOn(thread -> !thread.isVirtual()).hasSizeLessThanOrEqualTo(512);
+        }
+    }
+
+    @Test
+    void listenerHasTheClassLoaderOfTheClientsCreatorAndNoThreadLocalOfACaller() throws Exception {
+        InheritableThreadLocal<String> request = new InheritableThreadLocal<>();
+        Thread test = Thread.currentThread();
+        ClassLoader original = test.getContextClassLoader();
+        ClassLoader application = new ClassLoader(original) {};
+        test.setContextClassLoader(application);
+        try (MetaStore store = MetaStore.inMemory().start()) {
+            test.setContextClassLoader(original);
+            request.set("secret");
+            Watch watch = store.client().watch("k", event -> {});
+            BlockingQueue<List<Object>> inherited = new LinkedBlockingQueue<>();
+            watch.whenClosed()
+                    .thenRun(() -> inherited.add(
+                            Arrays.asList(Thread.currentThread().getContextClassLoader(), request.get())));
+
+            watch.close();
+
+            assertThat(inherited.take()).containsExactly(application, null);
+        } finally {
+            test.setContextClassLoader(original);
+            request.remove();
+        }
+    }
+
+    @Test
+    void lockPassesOnAndItsLossIsReportedWhileManyListenersAreBlocked() throws Exception {
         try (TestCluster cluster = TestCluster.start(1)) {
             MetaStoreClient client = cluster.client();
-            CountDownLatch blocked = new CountDownLatch(512);
+            CountDownLatch blocked = new CountDownLatch(600);
             CountDownLatch released = new CountDownLatch(1);
             start(
                             600,

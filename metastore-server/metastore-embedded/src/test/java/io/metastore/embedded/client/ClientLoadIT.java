@@ -14,8 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -112,6 +114,59 @@ class ClientLoadIT {
             assertRejected(Reason.INVALID_REQUEST, () -> client.watch("k".repeat(3 << 20), event -> {}));
             long last = client.put("k", "");
             await(() -> quick.contains(last));
+        }
+    }
+
+    @Test
+    void listenersThatBlockOrHoldEveryCarrierDelayNoRenewalNoReportOfALossAndNoClose() throws Exception {
+        Duration ttl = Duration.ofSeconds(4);
+        int carriers = Runtime.getRuntime().availableProcessors();
+        CountDownLatch blocking = new CountDownLatch(1000);
+        CountDownLatch computing = new CountDownLatch(carriers);
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        try (TestCluster cluster = TestCluster.builder().auth(true).start();
+                RemoteClient remote = MetaStore.remote(cluster.clientEndpoints())
+                        .credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD)
+                        .connect()) {
+            all(
+                    1000,
+                    i -> remote.async().watch("block", event -> {
+                        blocking.countDown();
+                        done.join();
+                    }));
+            all(
+                    2 * carriers,
+                    i -> remote.async().watch("compute", event -> {
+                        computing.countDown();
+                        while (!done.isDone()) {
+                            Thread.onSpinWait();
+                        }
+                    }));
+            remote.put("block", "");
+            blocking.await();
+            remote.put("compute", "");
+            computing.await();
+            Thread starved = Thread.startVirtualThread(() -> {});
+
+            // Each of these clients must still log in.
+            Supplier<Credentials> root = () -> new Credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD);
+            List<Lock> locks = List.of(
+                    remote.withCredentials(root).withLockTtl(ttl).lock("locks/remote"),
+                    cluster.client().withCredentials(root).withLockTtl(ttl).lock("locks/embedded"));
+            List<CompletableFuture<Void>> losses =
+                    locks.stream().map(Lock::whenLost).toList();
+            Lease neverRenewed = remote.grantLease(ttl.plusSeconds(1));
+            neverRenewed.whenLost().get();
+            assertThat(locks).allMatch(Lock::isHeld);
+
+            assertThat(remote.deletePrefix("locks/")).isEqualTo(2);
+            for (CompletableFuture<Void> loss : losses) {
+                loss.get();
+            }
+            remote.close();
+            assertThat(starved.isAlive()).isTrue();
+        } finally {
+            done.complete(null);
         }
     }
 

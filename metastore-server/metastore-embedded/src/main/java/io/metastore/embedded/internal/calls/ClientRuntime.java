@@ -15,9 +15,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor.AbortPolicy;
-import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -28,28 +28,35 @@ public final class ClientRuntime implements AutoCloseable {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(1);
     private static final String THREAD_PREFIX = "metastore-client-";
+    private static final int MAX_URGENT_THREADS = 512;
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
     public static final Duration DEFAULT_LOCK_TTL = Duration.ofSeconds(10);
     /** Bounds the wait of closing while other revocations succeed; see {@link Revocations}. */
     public static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
     /** Runs renewals, retries and timeouts, and never application code. */
-    private final CallTimer timer = new CallTimer(daemons("timer"));
+    private final CallTimer timer = new CallTimer(threads(Thread.ofPlatform().daemon(), "timer"));
     /** Has at most one task for each watch stream, and never runs application code. */
-    private final ExecutorService streams = Executors.newCachedThreadPool(daemons("stream"));
-    /** Reports acquired locks, closed watches and connection states. */
-    private final ExecutorService listeners = new ListenerPool(daemons("listener"), timer, new AbortPolicy());
-    /** Reports lost locks and leases, which must not wait for the work that holders do in other listeners. */
-    private final ExecutorService losses = new ListenerPool(daemons("loss"), timer, new AbortPolicy());
-    /** Runs callbacks while all threads of their own pool are blocked. */
-    private final ExecutorService overflow =
-            new ListenerPool(daemons("callback"), timer, (task, stopped) -> task.run());
-
-    private final ExecutorService callbacks = new CallbackPool(THREAD_PREFIX + "callback", timer, overflow);
+    private final ExecutorService streams =
+            Executors.newCachedThreadPool(threads(Thread.ofPlatform().daemon(), "stream"));
+    /** Reports watch events, acquired locks and connection states. */
+    private final ExecutorService listeners =
+            Executors.newThreadPerTaskExecutor(threads(Thread.ofVirtual(), "listener"));
+    /** Completes the futures of asynchronous calls. */
+    private final ExecutorService callbacks =
+            Executors.newThreadPerTaskExecutor(threads(Thread.ofVirtual(), "callback"));
+    /** Platform threads, because the JVM does not preempt a virtual thread, and listeners that compute can hold every carrier. */
+    private final ExecutorService urgent = new ThreadPoolExecutor(
+            0,
+            MAX_URGENT_THREADS,
+            10,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            threads(Thread.ofPlatform().daemon(), "urgent"),
+            (task, fullOrClosed) -> runListener(task));
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
     private final Set<CompletableFuture<Void>> revocations = ConcurrentHashMap.newKeySet();
-    private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
     private final QueuedEvents queuedEvents = new QueuedEvents();
     private final ScanOrigins scanOrigins = new ScanOrigins();
     private final Consumer<Duration> sleeper;
@@ -102,10 +109,6 @@ public final class ClientRuntime implements AutoCloseable {
         return queuedEvents;
     }
 
-    public Executor watchListeners() {
-        return watchListeners;
-    }
-
     public ScanOrigins scanOrigins() {
         return scanOrigins;
     }
@@ -143,8 +146,9 @@ public final class ClientRuntime implements AutoCloseable {
         execute(listeners, task);
     }
 
-    public void reportLoss(Runnable task) {
-        execute(losses, task);
+    /** Runs application code that must not wait for listeners: the report of a lost lease, or a login that a renewal may need. */
+    public void runUrgent(Runnable task) {
+        urgent.execute(task);
     }
 
     /** Runs a short step of the library itself, however many listeners are blocked. Discards it after {@link #close}. */
@@ -204,7 +208,7 @@ public final class ClientRuntime implements AutoCloseable {
         abortAll();
         timer.close();
         revocations.forEach(revocation -> revocation.complete(null));
-        List.of(streams, watchListeners, listeners, losses, callbacks, overflow).forEach(ExecutorService::shutdown);
+        List.of(streams, urgent, listeners, callbacks).forEach(ExecutorService::shutdown);
     }
 
     /**
@@ -218,8 +222,7 @@ public final class ClientRuntime implements AutoCloseable {
             return; // a listener must not wait for itself
         }
         long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
-        for (ExecutorService pool :
-                List.of(timer.executor(), streams, watchListeners, listeners, losses, callbacks, overflow)) {
+        for (ExecutorService pool : List.of(timer.executor(), streams, urgent, listeners, callbacks)) {
             var _ = Uninterruptibles.awaitTerminationUninterruptibly(
                     pool, deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
         }
@@ -229,10 +232,15 @@ public final class ClientRuntime implements AutoCloseable {
         return new RejectedException(Reason.CLOSED, "the client or its member is closed");
     }
 
-    private static ThreadFactory daemons(String role) {
+    /** The threads inherit nothing from the thread that happens to start them, which can be any caller. */
+    private static ThreadFactory threads(Thread.Builder kind, String role) {
+        ClassLoader application = Thread.currentThread().getContextClassLoader();
+        ThreadFactory factory = kind.name(THREAD_PREFIX + role)
+                .inheritInheritableThreadLocals(false)
+                .factory();
         return task -> {
-            Thread thread = new Thread(task, THREAD_PREFIX + role);
-            thread.setDaemon(true);
+            Thread thread = factory.newThread(task);
+            thread.setContextClassLoader(application);
             return thread;
         };
     }

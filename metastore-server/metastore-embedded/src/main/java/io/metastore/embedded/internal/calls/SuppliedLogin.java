@@ -58,7 +58,7 @@ public final class SuppliedLogin implements Login.RotatingSource {
             invoker.timer().failOnClose(check);
             Future<?> timeout = runtime.schedule(invoker.timeout(), () -> check.complete(false));
             check.whenComplete((result, closed) -> timeout.cancel(false));
-            runtime.runListener(() -> check.complete(suppliesAnotherUser()));
+            runtime.runUrgent(() -> check.complete(suppliesAnotherUser()));
         }
         return shared;
     }
@@ -91,7 +91,7 @@ public final class SuppliedLogin implements Login.RotatingSource {
 
         private void attempt() {
             if (!result.isDone()) {
-                runtime.runListener(this::send); // the supplier is application code, and may block
+                runtime.runUrgent(this::send); // the supplier is application code, and may block
             }
         }
 

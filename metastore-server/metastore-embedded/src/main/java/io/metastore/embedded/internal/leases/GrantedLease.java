@@ -181,7 +181,7 @@ public final class GrantedLease implements Lease, Futures.Releasable {
     @Override
     public CompletableFuture<Void> whenLost() {
         checkDeadline();
-        return Futures.observe(lifetime.exceptionally(closed -> null), rpc.runtime()::reportLoss);
+        return Futures.observe(lifetime.exceptionally(closed -> null), rpc.runtime()::runUrgent);
     }
 
     @Override

@@ -118,7 +118,7 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
         this.cursor = new WatchCursor(
                 fromRevision, rpc.runtime().scanOrigins().clusterOf(keys.range().build(), fromRevision - 1));
         this.listener = listener;
-        // Each batch queues for a thread again, so that busy watches cannot keep all threads.
+        // Each batch is a new task, so that busy watches cannot keep all carrier threads.
         ExecutionSequencer inOrder = ExecutionSequencer.create();
         this.deliveries = task -> {
             var _ = inOrder.submit(Executors.callable(task), threads);
@@ -350,7 +350,8 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
 
         @Override
         public void onEvent(Event event) {
-            if (!events.isEmpty() && events.get(0).revision() != event.getKv().getModRevision()) {
+            if (!events.isEmpty()
+                    && events.getFirst().revision() != event.getKv().getModRevision()) {
                 onRevisionEnd();
             }
             events.add(namespace.event(event));

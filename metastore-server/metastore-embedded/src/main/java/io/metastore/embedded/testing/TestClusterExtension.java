@@ -24,7 +24,7 @@ final class TestClusterExtension implements BeforeEachCallback, ParameterResolve
             MetaStoreClient.class,
             TestCluster::client,
             URI.class,
-            cluster -> cluster.clientEndpoints().get(0));
+            cluster -> cluster.clientEndpoints().getFirst());
 
     /** From JUnit 5.12 on, this gives a constructor the same cluster as its concurrent test. */
     @Override

@@ -174,8 +174,8 @@ public final class AdminCalls implements Admin {
         }
         alarms().stream().filter(alarm -> alarm.kind() == Alarm.Kind.NO_SPACE).forEach(this::disarm);
         if (!failures.isEmpty()) {
-            failures.stream().skip(1).forEach(failures.get(0)::addSuppressed);
-            throw failures.get(0);
+            failures.stream().skip(1).forEach(failures.getFirst()::addSuppressed);
+            throw failures.getFirst();
         }
     }
 

@@ -3,7 +3,7 @@ package io.metastore.embedded.internal.calls;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.metastore.api.rpc.RangeRequest;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Remembers which cluster served the latest scans. A watch that follows a scan gets only its revision, which means nothing if
@@ -15,12 +15,12 @@ public final class ScanOrigins {
     private record Position(RangeRequest keys, long revision) {}
 
     @GuardedBy("this")
-    private final Map<Position, Long> clusterIds = new LinkedHashMap<>();
+    private final SequencedMap<Position, Long> clusterIds = new LinkedHashMap<>();
 
     public synchronized void record(RangeRequest keys, long revision, long clusterId) {
         clusterIds.put(new Position(keys, revision), clusterId);
         if (clusterIds.size() > CAPACITY) {
-            clusterIds.remove(clusterIds.keySet().iterator().next());
+            clusterIds.pollFirstEntry();
         }
     }
 

@@ -101,7 +101,7 @@ public record KvCalls(Rpc rpc, Namespace namespace) {
 
     /** Commits the first alternative whose conditions are true, in one request. They must have no failure branch. */
     public CompletableFuture<Optional<Choice>> commitFirst(List<Txn> alternatives) {
-        TxnRequest.Builder chain = request(alternatives.get(alternatives.size() - 1));
+        TxnRequest.Builder chain = request(alternatives.getLast());
         for (int i = alternatives.size() - 2; i >= 0; i--) {
             chain = request(alternatives.get(i))
                     .addFailure(RequestOp.newBuilder().setRequestTxn(chain.build()));

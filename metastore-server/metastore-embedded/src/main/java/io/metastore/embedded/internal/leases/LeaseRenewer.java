@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -243,7 +244,7 @@ final class LeaseRenewer {
 
         private final class KeepAliveStream extends BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
             /** By lease ID, oldest first. */
-            private final Map<Long, Sent> unanswered = new LinkedHashMap<>();
+            private final SequencedMap<Long, Sent> unanswered = new LinkedHashMap<>();
 
             private long activeNanos = nanoTime.getAsLong();
             private boolean responded;
@@ -265,7 +266,7 @@ final class LeaseRenewer {
                 if (unanswered.isEmpty()) {
                     return false;
                 }
-                Sent oldest = unanswered.values().iterator().next();
+                Sent oldest = unanswered.firstEntry().getValue();
                 return isLate(oldest.lease(), oldest.nanos());
             }
 

@@ -24,7 +24,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -51,7 +51,7 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
 
     private final WatchMultiplexer owner;
     private final Invoker upstream;
-    private final Set<ResumingWatch> waiting = new LinkedHashSet<>();
+    private final SequencedSet<ResumingWatch> waiting = new LinkedHashSet<>();
     private final Queue<Entry> pending = new ArrayDeque<>();
     private final Map<Long, Entry> registered = new HashMap<>();
     /** The pending and registered entries, except those of removed watches. */
@@ -110,7 +110,7 @@ final class WatchStream extends BidiStream<WatchRequest, WatchResponse> {
 
     private void sendCreations() {
         while (!waiting.isEmpty() && pending.size() < (peer == Peer.MEMBER ? MAX_PENDING : 1)) {
-            ResumingWatch watch = waiting.iterator().next();
+            ResumingWatch watch = waiting.getFirst();
             waiting.remove(watch);
             // One start revision in the future would block the progress responses of the whole stream.
             long next = watch.cursor().next();

@@ -6,8 +6,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.metastore.embedded.client.RemoteClient;
+import io.metastore.embedded.hosts.PortlessHost;
+import io.metastore.embedded.hosts.RemoteHost;
+import io.metastore.embedded.hosts.ShadedJarHost;
 import io.metastore.embedded.testing.TestCluster;
-import java.io.File;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Modifier;
 import java.net.URI;
@@ -34,7 +36,7 @@ class ShadedJarIT {
         assertThat(entries())
                 .filteredOn(
                         name -> !name.matches(
-                                "io/metastore/(embedded|shaded)/.*|META-INF/(services/io.metastore.shaded|native/libio_metastore_shaded|maven/|MANIFEST).*|.*(LICENSE|NOTICE).*"))
+                                "module-info.class|io/metastore/(embedded|shaded)/.*|META-INF/(services/io.metastore.shaded|native/libio_metastore_shaded|maven/|MANIFEST).*|.*(LICENSE|NOTICE).*"))
                 .isEmpty();
     }
 
@@ -67,6 +69,18 @@ class ShadedJarIT {
                 .contains("console page: true", "console query: true", "builder methods: ")
                 .doesNotContain("Vulnerable protobuf", "SEVERE", "\tat ");
         assertThat(home).isEmptyDirectory();
+    }
+
+    @Test
+    void memberWithoutPortsLoadsNoNativeTransportAndCausesNoWarning(@TempDir Path home) throws Exception {
+        Path output = home.resolve("output");
+        run(home, output, "-Xlog:class+load:file=classes", PortlessHost.class.getName());
+
+        assertThat(output).content().contains("changed: greeting").doesNotContain("WARNING");
+        assertThat(Files.readAllLines(home.resolve("classes")))
+                .anyMatch(line -> line.contains("GrpcServer"))
+                .filteredOn(line -> line.matches(".*\\.(Epoll|OpenSsl|NativeLibraryLoader) .*"))
+                .isEmpty();
     }
 
     @Test
@@ -123,38 +137,18 @@ class ShadedJarIT {
                 .isEmpty();
     }
 
+    /** Runs a host with only the library and SLF4J on its class path. */
     private static void run(Path home, Path output, String... arguments) throws Exception {
-        String classPath = String.join(
-                File.pathSeparator, location(MetaStore.class), location(Logger.class), location(ShadedJarHost.class));
-        ProcessBuilder command = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Djava.io.tmpdir=" + home,
-                "-cp",
-                classPath);
-        command.command().addAll(List.of(arguments));
-        Process host = command.directory(home.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
-        try {
-            assertThat(host.waitFor()).as(Files.readString(output)).isZero();
-        } finally {
-            host.destroyForcibly();
-        }
+        List<String> classPath = List.of("-cp", Jvm.path(MetaStore.class, Logger.class, ShadedJarHost.class));
+        Jvm.run(home, output, classPath, arguments);
     }
 
     private static List<String> entries() throws Exception {
-        try (JarFile jar = new JarFile(location(MetaStore.class))) {
+        try (JarFile jar = new JarFile(Jvm.path(MetaStore.class))) {
             return jar.stream()
                     .filter(entry -> !entry.isDirectory())
                     .map(JarEntry::getName)
                     .toList();
         }
-    }
-
-    private static String location(Class<?> type) throws Exception {
-        return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI())
-                .toString();
     }
 }

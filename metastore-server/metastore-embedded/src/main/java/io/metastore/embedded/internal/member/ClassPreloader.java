@@ -20,16 +20,16 @@ final class ClassPreloader {
 
     private ClassPreloader() {}
 
-    static void startOnce() {
+    static void startOnce(boolean listens) {
         if (Runtime.getRuntime().availableProcessors() > 1 && STARTED.compareAndSet(false, true)) {
-            Thread thread = new Thread(ClassPreloader::load, "metastore-preload");
-            thread.setDaemon(true);
-            thread.start();
+            Thread.ofPlatform().daemon().name("metastore-preload").start(() -> load(listens));
         }
     }
 
-    private static void load() {
-        var unusedNativeLibrary = Epoll.isAvailable();
+    private static void load(boolean listens) {
+        if (listens) {
+            var unusedNativeLibrary = Epoll.isAvailable();
+        }
         // Reflection links a class without initializing it, so this cannot deadlock with the starting thread.
         for (Class<?> root : List.of(
                 RaftNode.class,

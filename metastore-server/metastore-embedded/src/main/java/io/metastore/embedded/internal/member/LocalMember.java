@@ -29,6 +29,13 @@ public final class LocalMember implements AutoCloseable {
     private static final long LEAVE_SECONDS = 30;
     private static final Duration POLL_PAUSE = Duration.ofMillis(20);
 
+    static {
+        // Build tools can put this library on the module path, and an optional one such as RocksDB on the class path.
+        LocalMember.class
+                .getModule()
+                .addReads(ClassLoader.getSystemClassLoader().getUnnamedModule());
+    }
+
     private final MetaStoreServer server;
     private final MemberControl control;
     private final CompletableFuture<Void> launched = new CompletableFuture<>();
@@ -53,7 +60,8 @@ public final class LocalMember implements AutoCloseable {
     /** Runs one of the two actions after the start, before {@link #whenReady} completes. They may block. */
     public LocalMember(
             Map<Flag, String> flags, Set<URI> blockedPeers, Consumer<LocalMember> onStarted, Runnable onFailure) {
-        ClassPreloader.startOnce();
+        ClassPreloader.startOnce(
+                !flags.getOrDefault(Flag.LISTEN_CLIENT_URLS, "").isEmpty());
         server = configure(flags);
         control = new MemberControl(server);
         control.blockPeers(blockedPeers);

@@ -30,16 +30,17 @@ final class PeerLoop implements AutoCloseable {
 
     private static final long IDLE_SECONDS = 5;
 
-    private final boolean epoll = Epoll.isAvailable();
+    private final boolean epoll;
     private final EventLoopGroup group;
     private final EventLoop events;
     private final ExecutorService dialing;
 
     PeerLoop(String threadPrefix) {
-        this(threadPrefix, "peer-io");
+        this(threadPrefix, "peer-io", true);
     }
 
-    PeerLoop(String threadPrefix, String name) {
+    PeerLoop(String threadPrefix, String name, boolean preferNative) {
+        epoll = preferNative && Epoll.isAvailable();
         IoHandlerFactory factory = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(threadPrefix + name, true), factory);
         events = group.next();

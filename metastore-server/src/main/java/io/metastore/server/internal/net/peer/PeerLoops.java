@@ -24,10 +24,11 @@ final class PeerLoops implements AutoCloseable {
     private int assigned;
     private boolean closed;
 
-    PeerLoops(String threadPrefix, int cores) {
+    /** A member without a peer port uses its loop only for Raft, and loads no native library, about which the JVM would warn. */
+    PeerLoops(String threadPrefix, int cores, boolean listens) {
         this.threadPrefix = threadPrefix;
         this.maxLinkLoops = cores / CORES_PER_LOOP;
-        this.shared = new PeerLoop(threadPrefix);
+        this.shared = new PeerLoop(threadPrefix, "peer-io", listens);
     }
 
     PeerLoop shared() {
@@ -41,7 +42,7 @@ final class PeerLoops implements AutoCloseable {
         }
         int index = assigned++ % maxLinkLoops;
         if (index == linkLoops.size()) {
-            linkLoops.add(new PeerLoop(threadPrefix, "peer-out" + index));
+            linkLoops.add(new PeerLoop(threadPrefix, "peer-out" + index, true));
         }
         return linkLoops.get(index);
     }

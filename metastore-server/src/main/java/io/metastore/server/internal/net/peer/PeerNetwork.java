@@ -97,7 +97,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private PeerNetwork(Settings settings, ClusterView cluster, int cores) {
         this.settings = settings;
         this.cluster = cluster;
-        this.loops = new PeerLoops(settings.threadPrefix(), cores);
+        this.loops =
+                new PeerLoops(settings.threadPrefix(), cores, !settings.listen().isEmpty());
         this.loop = loops.shared();
         this.timelines = new TimelineGate(cluster::timeline);
         handlers.put(TimelineGate.ANNOUNCE, this::announced);

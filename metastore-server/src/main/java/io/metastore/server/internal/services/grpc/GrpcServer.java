@@ -73,8 +73,7 @@ public final class GrpcServer implements AutoCloseable {
     private static final DecompressorRegistry DECOMPRESSORS =
             DecompressorRegistry.getDefaultInstance().with(new Codec.Gzip(), false);
 
-    private final EventLoopGroup acceptLoop;
-    private final EventLoopGroup loops;
+    private final List<EventLoopGroup> groups;
     private final GracefulStop stop;
     private volatile Supplier<? extends Future<?>> finalProgress = () -> CompletableFuture.completedFuture(null);
     private final List<Channel> httpPorts;
@@ -83,13 +82,8 @@ public final class GrpcServer implements AutoCloseable {
     private volatile Duration drainTimeout = Duration.ZERO;
 
     private GrpcServer(
-            EventLoopGroup acceptLoop,
-            EventLoopGroup loops,
-            GracefulStop stop,
-            List<Channel> httpPorts,
-            List<SocketAddress> addresses) {
-        this.acceptLoop = acceptLoop;
-        this.loops = loops;
+            List<EventLoopGroup> groups, GracefulStop stop, List<Channel> httpPorts, List<SocketAddress> addresses) {
+        this.groups = groups;
         this.stop = stop;
         this.httpPorts = httpPorts;
         this.addresses = List.copyOf(addresses);
@@ -168,8 +162,20 @@ public final class GrpcServer implements AutoCloseable {
             Front front,
             BooleanSupplier failed)
             throws IOException {
-        boolean epoll = Epoll.isAvailable();
+        AcceptedConnections connections = new AcceptedConnections();
+        FiniteCalls calls = new FiniteCalls(services);
+        FailureGate gate = new FailureGate(failed);
+        // First, because the gateway calls it, and a request may already wait on a port.
+        Server inProcess = services.isEmpty()
+                ? null
+                : inProcess(settings, services, calls, gate).start();
+        if (settings.addresses().listeners().isEmpty()) {
+            // Without event loops, Netty loads no native library, about which the JVM would warn.
+            GracefulStop stop = new GracefulStop(connections, calls, waiting, List.of(), inProcess);
+            return new GrpcServer(List.of(), stop, List.of(), List.of());
+        }
 
+        boolean epoll = Epoll.isAvailable();
         EventLoopGroup acceptLoop = group(1, settings.threadPrefix() + "accept", epoll);
         EventLoopGroup loops = group(settings.eventLoops(), settings.threadPrefix() + "grpc-io", epoll);
         for (EventExecutor loop : loops) {
@@ -177,25 +183,19 @@ public final class GrpcServer implements AutoCloseable {
         }
         List<Server> servers = new ArrayList<>();
         List<Channel> httpPorts = new ArrayList<>();
-        AcceptedConnections connections = new AcceptedConnections();
         RejectedConnections rejected = new RejectedConnections("client");
         Sockets sockets = new Sockets(
                 acceptLoop,
                 loops,
                 connections,
-                new FailureGate(failed),
+                gate,
                 new AddressLimit(settings.maxConnectionsPerAddress(), rejected),
                 new ConnectionLimit(settings.maxConnections()),
                 new StalledClients(settings.admission()),
-                new FiniteCalls(services));
+                calls);
         var _ = acceptLoop.scheduleWithFixedDelay(sockets.stalled::check, 1, 1, TimeUnit.SECONDS);
         List<SocketAddress> bound = new ArrayList<>();
-        Server inProcess = null;
         try {
-            // First, because the gateway calls it, and a request may already wait on a port.
-            if (!services.isEmpty()) {
-                inProcess = inProcess(settings, services, sockets).start();
-            }
             for (Listener listen : settings.addresses().listeners()) {
                 ProtocolDetector.Offer offer = offer(listen, front, rejected);
                 ListenSocket socket = settings.addresses().release(listen);
@@ -210,12 +210,12 @@ public final class GrpcServer implements AutoCloseable {
                 listener.getListenSockets().forEach(address -> bound.add(socket.bound(address)));
             }
         } catch (IOException | RuntimeException failure) {
-            GracefulStop stop = new GracefulStop(connections, sockets.calls, waiting, servers, inProcess);
-            new GrpcServer(acceptLoop, loops, stop, httpPorts, bound).close();
+            GracefulStop stop = new GracefulStop(connections, calls, waiting, servers, inProcess);
+            new GrpcServer(List.of(acceptLoop, loops), stop, httpPorts, bound).close();
             throw failure;
         }
-        GracefulStop stop = new GracefulStop(connections, sockets.calls, waiting, servers, inProcess);
-        return new GrpcServer(acceptLoop, loops, stop, httpPorts, bound);
+        GracefulStop stop = new GracefulStop(connections, calls, waiting, servers, inProcess);
+        return new GrpcServer(List.of(acceptLoop, loops), stop, httpPorts, bound);
     }
 
     private static Server listener(
@@ -337,12 +337,13 @@ public final class GrpcServer implements AutoCloseable {
         }
     }
 
-    private static Server inProcess(Settings settings, List<ServerServiceDefinition> services, Sockets sockets) {
+    private static Server inProcess(
+            Settings settings, List<ServerServiceDefinition> services, FiniteCalls calls, FailureGate gate) {
         InProcessServerBuilder builder = InProcessServerBuilder.forName(settings.inProcessName())
                 .directExecutor()
-                .addStreamTracerFactory(sockets.calls)
+                .addStreamTracerFactory(calls)
                 .intercept(new RequesterHeader())
-                .intercept(sockets.gate);
+                .intercept(gate);
         services.forEach(builder::addService);
         return builder.build();
     }
@@ -366,8 +367,9 @@ public final class GrpcServer implements AutoCloseable {
     public void close() {
         httpPorts.forEach(port -> port.close().awaitUninterruptibly());
         stop.run(draining, drainTimeout, finalProgress);
-        acceptLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
-        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+        for (EventLoopGroup group : groups) {
+            group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+        }
     }
 
     /** Makes {@link #close} wait for calls in flight while they can complete: a client cannot safely retry a write. */

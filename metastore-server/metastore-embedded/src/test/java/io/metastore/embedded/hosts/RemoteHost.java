@@ -1,12 +1,13 @@
-package io.metastore.embedded;
+package io.metastore.embedded.hosts;
 
+import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.recipes.Registration;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** An application for {@link ShadedJarIT} that only connects. Its arguments are an endpoint, a certificate and its key. */
-final class RemoteHost {
+/** An application for {@code ShadedJarIT} that only connects. Its arguments are an endpoint, a certificate and its key. */
+public final class RemoteHost {
     private RemoteHost() {}
 
     public static void main(String[] args) {

@@ -1,7 +1,9 @@
-package io.metastore.embedded;
+package io.metastore.embedded.hosts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.StartupException;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.embedded.testing.TestMember;
 import java.io.InputStream;
@@ -16,8 +18,8 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** An application for {@link ShadedJarIT}. It uses the features that load classes, resources or native code by name. */
-final class ShadedJarHost {
+/** An application for {@code ShadedJarIT}. It uses the features that load classes, resources or native code by name. */
+public final class ShadedJarHost {
     private ShadedJarHost() {}
 
     public static void main(String[] args) throws Exception {

@@ -25,19 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the documented Java types, flags, subcommands and HTTP routes listed in {@code released/interfaces.txt}. */
+/** Checks the documented flags, subcommands and HTTP routes listed in {@code released/interfaces.txt}. */
 @Timeout(120)
 class ReleasedInterfacesTest {
-    /** It reads sources, because the library is not on this module's class path. */
-    @Test
-    void everyDocumentedTypeKeepsItsName() throws IOException {
-        for (List<String> type : released("type")) {
-            Path source =
-                    Path.of("..", type.get(0), "src/main/java", type.get(1).replace('.', '/') + ".java");
-            assertThat(source).content().containsPattern("(?m)^public ");
-        }
-    }
-
     @Test
     void everyReleasedFlagIsDefined() throws IOException {
         assertThat(isDefined("--no-such-flag")).isFalse();

@@ -102,11 +102,11 @@ public final class Claim implements AutoCloseable {
                 tx.delete(keys.job(id()));
                 tx.delete(keys.claim(id()));
                 tx.delete(keys.state(id()));
-                if (keys.holdsDeadLetters()) {
+                if (keys.mayHoldDeadLetters()) {
                     tx.delete(keys.error(id()));
                 }
                 function.accept(tx);
-                if (keys.holdsDeadLetters() && Transactions.onlyDropsJob(tx)) {
+                if (Transactions.onlyDropsJob(tx) && isDeadLetter()) {
                     throw new RejectedException(Reason.CONDITION_FAILED, "the letter's value would be lost");
                 }
                 Transactions.markCompletesJob(tx);
@@ -122,6 +122,10 @@ public final class Claim implements AutoCloseable {
             claims.onCompleted(this);
         }
         return true;
+    }
+
+    private boolean isDeadLetter() {
+        return keys.holdsDeadLetters() || (keys.mayHoldDeadLetters() && error().isPresent());
     }
 
     /** Whether the application has called {@code complete}, with any result. */

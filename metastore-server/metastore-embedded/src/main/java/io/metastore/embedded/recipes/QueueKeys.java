@@ -1,8 +1,16 @@
 package io.metastore.embedded.recipes;
 
-/** The keys of a {@link WorkQueue}. */
-record QueueKeys(String prefix) {
+/**
+ * The keys of a work queue.
+ *
+ * @param holdsDeadLetters whether another queue has opened this one as its dead letters
+ */
+record QueueKeys(String prefix, boolean holdsDeadLetters) {
     private static final String DEAD = "dead/";
+
+    QueueKeys(String prefix) {
+        this(prefix, false);
+    }
 
     String job(String id) {
         return prefix + "jobs/" + id;
@@ -24,10 +32,11 @@ record QueueKeys(String prefix) {
     }
 
     QueueKeys deadLetters() {
-        return new QueueKeys(prefix + DEAD);
+        return new QueueKeys(prefix + DEAD, true);
     }
 
-    boolean holdsDeadLetters() {
+    /** An application can open dead letters by their prefix, but can also have an ordinary queue such as {@code undead/}. */
+    boolean mayHoldDeadLetters() {
         return prefix.endsWith(DEAD);
     }
 

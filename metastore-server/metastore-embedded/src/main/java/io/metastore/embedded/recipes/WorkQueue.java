@@ -49,12 +49,12 @@ public final class WorkQueue implements AutoCloseable {
     private List<Runnable> meters = List.of();
     private boolean closed;
 
-    private WorkQueue(MetaStoreClient client, String prefix, Duration ttl) {
+    private WorkQueue(MetaStoreClient client, QueueKeys keys, Duration ttl) {
         if (ttl.isNegative() || ttl.isZero()) {
             throw new IllegalArgumentException("the time to live must be positive: " + ttl);
         }
         this.client = client;
-        this.keys = new QueueKeys(Recipe.requireName(prefix));
+        this.keys = keys;
         this.letters = new DeadLetters(client, keys);
         this.ttl = ttl;
     }
@@ -66,7 +66,7 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Sets how long the claims of a crashed process last. Those of a live process are renewed, however long a job takes. */
     public static WorkQueue on(MetaStoreClient client, String prefix, Duration ttl) {
-        return new WorkQueue(client, prefix, ttl);
+        return new WorkQueue(client, new QueueKeys(Recipe.requireName(prefix)), ttl);
     }
 
     /**
@@ -167,7 +167,7 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Opens the queue of the jobs that have used up their attempts, at this prefix and {@code dead/}. The caller must close it. */
     public WorkQueue deadLetters() {
-        return new WorkQueue(client, keys.deadLetters().prefix(), ttl);
+        return new WorkQueue(client, keys.deadLetters(), ttl);
     }
 
     /** Lists the dead letters of one revision, in the order of their IDs. The stream reads them in pages, and needs no closing. */

@@ -158,6 +158,24 @@ abstract class QueueContract {
     }
 
     @Test
+    void queueWhosePrefixEndsInDeadKeepsOnlyRealLetters() throws Exception {
+        client.commit(Txn.of(Op.put("q/jobs/1", "known"), Op.put("undead/jobs/1", "ordinary")));
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG);
+                WorkQueue undead = WorkQueue.on(client, "undead/", LONG)) {
+            try (Claim job = undead.take()) {
+                assertThat(job.complete(tx -> queue.add(tx, "1", job.value()))).isTrue();
+            }
+
+            // The queue with the prefix "un" stores a dead letter like this.
+            client.commit(Txn.of(Op.put("undead/jobs/2", "letter"), Op.put("undead/errors/2", "failed")));
+            try (Claim job = undead.take()) {
+                assertThat(job.complete(tx -> queue.add(tx, "1", job.value()))).isFalse();
+            }
+        }
+        assertThat(client.scan("undead/jobs/")).extracting(KeyValue::value).containsExactly("letter");
+    }
+
+    @Test
     void largeJobNeedsRoomForItsMoveAlsoAfterAConflict() {
         WorkQueue queue = WorkQueue.on(client, "q/");
         assertRejected(Reason.INVALID_REQUEST, () -> queue.add(new byte[(3 << 19) - 2000]));

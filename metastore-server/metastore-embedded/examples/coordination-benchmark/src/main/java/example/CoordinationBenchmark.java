@@ -120,8 +120,8 @@ public final class CoordinationBenchmark {
             curators.add(new SimpleDistributedQueue(curator, "/" + scenario.name()));
             opened.addAll(List.of(ours.get(i), client, curator));
         }
-        fill(scenario.backlog(), worker -> ours.get(0).add(job) != null);
-        fill(scenario.backlog(), worker -> curators.get(0).offer(job));
+        fill(scenario.backlog(), worker -> ours.getFirst().add(job) != null);
+        fill(scenario.backlog(), worker -> curators.getFirst().offer(job));
         String[] flags = {"-queue=" + scenario.name(), "-clients=" + scenario.clients(), "-bytes=" + scenario.jobBytes()
         };
         output(
@@ -145,7 +145,7 @@ public final class CoordinationBenchmark {
             SimpleDistributedQueue queue = curators.get(worker % curators.size());
             return queue.offer(job) && queue.take().length > 0;
         }));
-        if (scenario.equals(QUEUES.get(0))) {
+        if (scenario.equals(QUEUES.getFirst())) {
             warmUp(workloads);
         }
         compare(workloads, scenario.workers());

@@ -64,7 +64,7 @@ final class ConfigImport
                 reservations.size() < 2,
                 "import only one MetaStore prefix, because two could show half of a transaction");
         if (!reservations.isEmpty() && !SpringProperties.getFlag(AbstractAotProcessor.AOT_PROCESSING)) {
-            PendingImport.begin(context, reservations.get(0));
+            PendingImport.begin(context, reservations.getFirst());
         }
     }
 

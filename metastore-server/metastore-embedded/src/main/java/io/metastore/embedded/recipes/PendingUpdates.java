@@ -27,11 +27,11 @@ final class PendingUpdates {
             futures.add(new CompletableFuture<>());
         }
         int last = futures.size() - 1;
-        if (futures.get(last).isDone()) { // its caller has canceled it
+        if (futures.getLast().isDone()) { // its caller has canceled it
             futures.set(last, new CompletableFuture<>());
         }
         covered = Math.min(covered, last);
-        return futures.get(last);
+        return futures.getLast();
     }
 
     /** Call when a write takes the latest value. */

@@ -193,7 +193,7 @@ public final class PrefixCache extends Recipe {
             lock.writeLock().unlock();
         }
         if (!events.isEmpty()) {
-            advance(events.get(0).revision());
+            advance(events.getFirst().revision());
             listener.accept(this, events);
         }
     }

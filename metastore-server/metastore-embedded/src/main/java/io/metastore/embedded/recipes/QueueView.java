@@ -261,7 +261,7 @@ final class QueueView {
     /** Counts the free jobs that are due. */
     synchronized int readyCount() {
         while (millisUntilDue() <= 0) {
-            markReady(requireNonNull(delayed.pollFirst()));
+            markReady(delayed.removeFirst());
         }
         return ready.size();
     }
@@ -269,15 +269,11 @@ final class QueueView {
     synchronized long millisUntilDue() {
         return delayed.isEmpty()
                 ? Long.MAX_VALUE
-                : delayed.first().state().notBeforeMillis() - System.currentTimeMillis();
+                : delayed.getFirst().state().notBeforeMillis() - System.currentTimeMillis();
     }
 
     synchronized List<Job> oldestReady(int count) {
-        List<Job> oldest = new ArrayList<>();
-        for (var each = ready.iterator(); each.hasNext() && oldest.size() < count; ) {
-            oldest.add(each.next().job());
-        }
-        return oldest;
+        return ready.stream().limit(count).map(Slot::job).toList();
     }
 
     /** Returns for how long some job has been ready without a break, or 0. */

@@ -2,6 +2,7 @@ package io.metastore.embedded.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.metastore.embedded.internal.transactions.Transactions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -50,6 +51,15 @@ public interface MetaStoreClient {
      * Compaction and {@link #admin} still affect the whole cluster.
      */
     MetaStoreClient withNamespace(String prefix);
+
+    /**
+     * Returns the library's client behind a decorator, or this client if there is none. Recipes use it for the calls that this interface
+     * lacks, such as a queue's claims, so a decorator does not see those. The default finds it with an empty transaction, which sends
+     * no request.
+     */
+    default MetaStoreClient unwrap() {
+        return transact(tx -> Transactions.clientOf(tx).orElse(this));
+    }
 
     Optional<KeyValue> get(String key);
 

@@ -13,7 +13,6 @@ import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
-import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.calls.Rpc;
 import io.metastore.embedded.internal.keys.KvCalls;
@@ -40,15 +39,7 @@ final class AsyncClient implements AsyncMetaStoreClient {
         this.lockTtl = lockTtl;
     }
 
-    ClientRuntime runtime() {
-        return rpc.runtime();
-    }
-
-    Session session() {
-        return session;
-    }
-
-    <T> CompletableFuture<T> deliver(CompletableFuture<? extends T> request) {
+    private <T> CompletableFuture<T> deliver(CompletableFuture<? extends T> request) {
         return Futures.deliver(request, rpc.runtime()::runCallback);
     }
 

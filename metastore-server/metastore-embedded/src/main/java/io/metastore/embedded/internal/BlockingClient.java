@@ -5,7 +5,6 @@ import static io.metastore.embedded.internal.calls.Futures.await;
 import static io.metastore.embedded.internal.calls.Futures.awaitInterruptibly;
 
 import io.metastore.embedded.client.Admin;
-import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.Change;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.ConnectionState;
@@ -54,8 +53,17 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
         this.lockTtl = lockTtl;
     }
 
+    Session session() {
+        return session;
+    }
+
     @Override
-    public AsyncMetaStoreClient async() {
+    public MetaStoreClient unwrap() {
+        return this;
+    }
+
+    @Override
+    public AsyncClient async() {
         return new AsyncClient(session, lockTtl);
     }
 
@@ -157,7 +165,7 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {
-        return session.transactions().run(kv.via(rpc.inTrace()), function);
+        return session.transactions().run(this, kv.via(rpc.inTrace()), function);
     }
 
     @Override

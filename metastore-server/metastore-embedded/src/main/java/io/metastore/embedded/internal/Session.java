@@ -13,7 +13,7 @@ import io.metastore.embedded.internal.watches.Watches;
 import io.metastore.internal.remote.Invoker;
 
 /** What a client works with. A stream carries one token, so each login has its own. Views with another timeout or namespace share them. */
-record Session(KvCalls kv, WatchGroups watchGroups, Leases leases, Transactions transactions) {
+public record Session(KvCalls kv, WatchGroups watchGroups, Leases leases, Transactions transactions) {
     static Session open(Rpc rpc, Namespace namespace) {
         Invoker streams = rpc.invoker().withTimeout(Comparators.max(rpc.timeout(), ClientRuntime.DEFAULT_TIMEOUT));
         WatchGroups watches = new WatchGroups(rpc.runtime(), streams);
@@ -25,7 +25,11 @@ record Session(KvCalls kv, WatchGroups watchGroups, Leases leases, Transactions 
         return new Session(view, watchGroups, leases, transactions);
     }
 
-    Watches watches() {
+    public ClientRuntime runtime() {
+        return kv.rpc().runtime();
+    }
+
+    public Watches watches() {
         return new Watches(kv, watchGroups);
     }
 

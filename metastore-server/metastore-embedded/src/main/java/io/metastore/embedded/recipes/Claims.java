@@ -11,7 +11,7 @@ import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
-import io.metastore.embedded.internal.QueueCalls;
+import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.keys.KvCalls.Choice;
@@ -46,8 +46,7 @@ final class Claims {
 
     final MetaStoreClient client;
     final QueueKeys keys;
-    private final QueueCalls calls;
-    private final RecipeThreads threads;
+    private final Session session;
     private final QueueView view;
     private final Duration ttl;
     private final LongAdder failures;
@@ -64,11 +63,10 @@ final class Claims {
     /** Follows the number of consumers that claim at the same moment. Confined to the consumer's thread. */
     private int alternatives = 1;
 
-    Claims(MetaStoreClient client, QueueKeys keys, QueueView view, Duration ttl, LongAdder failures) {
+    Claims(MetaStoreClient client, Session session, QueueKeys keys, QueueView view, Duration ttl, LongAdder failures) {
         this.client = client;
         this.keys = keys;
-        this.calls = new QueueCalls(client.async());
-        this.threads = new RecipeThreads(client.async());
+        this.session = session;
         this.view = view;
         this.ttl = ttl;
         this.failures = failures;
@@ -86,7 +84,7 @@ final class Claims {
         }
         Lease current = liveLease(waiter);
         List<List<Job>> groups = Lists.partition(jobs, groupSize);
-        CompletableFuture<Optional<Choice>> request = calls.commitFirst(
+        CompletableFuture<Optional<Choice>> request = session.kv().commitFirst(
                 groups.stream().map(group -> claimAll(group, current)).toList());
         Optional<Choice> choice;
         try {
@@ -148,7 +146,10 @@ final class Claims {
     private Lease liveLease(Recipe waiter) {
         Lease current = lease;
         if (current == null || !current.isAlive()) {
-            current = waiter.await(calls.grantReservedLease(ttl)).keepAlive();
+            CompletableFuture<Lease> granted = Futures.deliver(
+                    session.leases().grantReserved(session.kv().rpc().repeatable(), ttl),
+                    session.runtime()::runCallback);
+            current = waiter.await(granted).keepAlive();
             lease = current;
             view.setLease(current.id());
         }
@@ -177,7 +178,7 @@ final class Claims {
             return;
         }
         deletingStates = true;
-        var _ = calls.commitFirst(List.of(deleteStates(orphans))).whenComplete((choice, failure) -> {
+        var _ = session.kv().commitFirst(List.of(deleteStates(orphans))).whenComplete((choice, failure) -> {
             if (failure == null && choice.isPresent()) {
                 deletingStates = false;
                 onProgress.run();
@@ -187,7 +188,7 @@ final class Claims {
                 maxJobs = orphans.size() / 2;
             }
             orphans.forEach(orphan -> view.checkAgain(orphan.id()));
-            threads.executeAfter(RETRY_PAUSE, () -> deletingStates = false);
+            session.runtime().schedule(RETRY_PAUSE, () -> deletingStates = false);
         });
     }
 
@@ -257,13 +258,13 @@ final class Claims {
 
     /** Repeats the request while the lease lives, because the claim would otherwise block its job for as long. */
     private void send(Txn txn, Lease owner, Consumer<Boolean> onResult) {
-        var _ = calls.commitFirst(List.of(txn)).whenComplete((choice, failure) -> {
+        var _ = session.kv().commitFirst(List.of(txn)).whenComplete((choice, failure) -> {
             boolean writesState = txn.onSuccess().size() > 1;
             if (failure == null || !owner.isAlive() || (writesState && !Errors.isTransient(failure))) {
                 onResult.accept(failure == null && choice.isPresent());
             } else {
                 LOG.debug("cannot return a job yet queue={}", keys.prefix(), failure);
-                threads.executeAfter(RETRY_PAUSE, () -> send(txn, owner, onResult));
+                session.runtime().schedule(RETRY_PAUSE, () -> send(txn, owner, onResult));
             }
         });
     }

@@ -64,7 +64,7 @@ public final class PeriodicTask extends Recipe {
         this.name = name;
         this.schedule = schedule;
         this.task = requireNonNull(task, "task");
-        this.runs = Runs.of(client, name, Clients.workGroupOf(async));
+        this.runs = Runs.of(client, name, Clients.workGroupOf(client));
     }
 
     /** Starts in the background, and runs the task at once if the current period is not completed. Periods count from 1970-01-01T00:00Z. */
@@ -125,7 +125,7 @@ public final class PeriodicTask extends Recipe {
         if (waitMillis > 0) {
             pause(Math.min(MAX_SLEEP_MILLIS, waitMillis));
         } else if (runs.awaitAdmission()) {
-            try (Lock lock = await(Clients.lockInFullStore(async, name))) {
+            try (Lock lock = await(Clients.lockInFullStore(client, name))) {
                 runIfDue(lock);
             }
         }

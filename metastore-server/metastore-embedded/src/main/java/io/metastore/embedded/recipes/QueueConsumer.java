@@ -11,9 +11,10 @@ import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
-import io.metastore.embedded.internal.QueueCalls;
+import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
+import io.metastore.embedded.internal.keys.Keys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +54,7 @@ final class QueueConsumer extends Recipe {
     final QueueView view;
     final Claims claims;
     private final AsyncMetaStoreClient async;
+    private final Session session;
     private final QueueKeys keys;
     private final Queue<CompletableFuture<Claim>> workers = new ConcurrentLinkedQueue<>();
     private volatile CompletableFuture<Boolean> changed = new CompletableFuture<>();
@@ -64,12 +66,13 @@ final class QueueConsumer extends Recipe {
     /** Confined to the consumer's thread. */
     private boolean lastClaimFailed;
 
-    QueueConsumer(MetaStoreClient client, QueueKeys keys, Duration ttl, LongAdder failures) {
+    QueueConsumer(MetaStoreClient client, Session session, QueueKeys keys, Duration ttl, LongAdder failures) {
         super(client, keys.prefix());
         this.async = client.withLockTtl(ttl).async();
+        this.session = session;
         this.keys = keys;
         this.view = new QueueView(keys);
-        this.claims = new Claims(client, keys, view, ttl, failures);
+        this.claims = new Claims(client, session, keys, view, ttl, failures);
     }
 
     /** Waits for a job; without a limit if {@code wait} is null. */
@@ -144,7 +147,7 @@ final class QueueConsumer extends Recipe {
             view.reset(listing, revision);
             claims.markRunning();
             listing.clear();
-            try (Watch watch = await(new QueueCalls(async).watchRecords(keys.prefix(), revision + 1, this::apply))) {
+            try (Watch watch = await(watchFrom(revision + 1))) {
                 CompletableFuture<Void> closed = watch.whenClosed();
                 var _ = closed.whenComplete((done, failure) -> wake());
                 markReady();
@@ -164,6 +167,12 @@ final class QueueConsumer extends Recipe {
             report(failure);
             throw failure;
         }
+    }
+
+    /** The events may lack large values. */
+    private CompletableFuture<Watch> watchFrom(long revision) {
+        Keys queue = session.kv().namespace().prefix(keys.prefix());
+        return Futures.deliver(session.watches().openRecords(queue, revision, this::apply), callbacks);
     }
 
     /** The waiting workers outlast an outage, but not a rejection that would be repeated. */

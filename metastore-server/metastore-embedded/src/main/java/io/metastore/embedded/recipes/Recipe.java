@@ -13,6 +13,7 @@ import io.metastore.embedded.client.Page;
 import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.internal.Clients;
 import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.work.Runs;
@@ -23,6 +24,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +49,10 @@ public abstract sealed class Recipe implements AutoCloseable
     /** How long closing waits for a listener. */
     static final Duration LISTENER_GRACE = Duration.ofSeconds(2);
 
-    final RecipeThreads callbacks;
+    /** Runs the tasks that must not block the recipe's own thread. */
+    final Executor callbacks;
 
+    private final ClientRuntime runtime;
     private final String key;
     private final Thread thread = new Thread(this::run, "metastore-recipe");
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -62,7 +66,8 @@ public abstract sealed class Recipe implements AutoCloseable
     private int pageSize = PAGE_SIZE;
 
     Recipe(MetaStoreClient client, String key) {
-        this.callbacks = new RecipeThreads(client.async());
+        this.runtime = Clients.sessionOf(client).runtime();
+        this.callbacks = runtime::runCallback;
         this.key = requireNonNull(key);
     }
 
@@ -100,9 +105,9 @@ public abstract sealed class Recipe implements AutoCloseable
         }
         finishWork(workLimit);
         if (isOwnThread()) {
-            callbacks.executeAfter(LISTENER_GRACE, () -> {
+            runtime.schedule(LISTENER_GRACE, () -> {
                 if (!closed.isDone()) {
-                    onSlowClose();
+                    callbacks.execute(this::onSlowClose);
                 }
             });
         } else {

@@ -9,13 +9,16 @@ import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.QueueFullException;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
-import io.metastore.embedded.internal.QueueCalls;
+import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.Session;
+import io.metastore.embedded.internal.calls.ClientMetrics;
 import io.metastore.embedded.internal.transactions.FunctionScope;
 import io.metastore.embedded.internal.transactions.Transactions;
 import io.metastore.embedded.metrics.MetricsSink.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
@@ -39,6 +42,7 @@ public final class WorkQueue implements AutoCloseable {
     final DeadLetters letters;
     final LongAdder failures = new LongAdder();
     final MetaStoreClient client;
+    private final Session session;
     private final Duration ttl;
 
     /** Written under this. */
@@ -54,6 +58,7 @@ public final class WorkQueue implements AutoCloseable {
             throw new IllegalArgumentException("the time to live must be positive: " + ttl);
         }
         this.client = client;
+        this.session = Clients.sessionOf(client);
         this.keys = keys;
         this.letters = new DeadLetters(client, keys);
         this.ttl = ttl;
@@ -122,7 +127,7 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Like {@link #add(Transaction, String, String, Duration)}. */
     public boolean add(Transaction tx, String id, byte[] value, Duration delay) {
-        Transactions.requireNamespaceOf(client, tx, "the queue " + keys.prefix());
+        Transactions.requireNamespace(session.kv().namespace(), tx, "the queue " + keys.prefix());
         if (tx.get(keys.job(id)).isPresent()) {
             Transactions.markDropsJob(tx);
             return false;
@@ -213,7 +218,7 @@ public final class WorkQueue implements AutoCloseable {
             meters = addMeters();
         }
         if (current == null || current.hasStopped()) {
-            current = new QueueConsumer(client, keys, ttl, failures);
+            current = new QueueConsumer(client, session, keys, ttl, failures);
             consumer = current;
             current.launch();
         }
@@ -246,11 +251,15 @@ public final class WorkQueue implements AutoCloseable {
     }
 
     private Runnable addMeter(Kind kind, String name, String description, ToDoubleFunction<QueueConsumer> value) {
-        return new QueueCalls(client.async())
-                .addMeter(kind, "metastore_queue_" + name, description, keys.prefix(), () -> {
-                    QueueConsumer current = consumer;
-                    return current == null ? 0 : value.applyAsDouble(current);
-                });
+        ClientMetrics metrics = session.runtime().metrics();
+        if (metrics == null) {
+            return () -> {};
+        }
+        String queue = session.kv().namespace().encode(keys.prefix()).toStringUtf8();
+        return metrics.register(kind, "metastore_queue_" + name, description, Map.of("queue", queue), () -> {
+            QueueConsumer current = consumer;
+            return current == null ? 0 : value.applyAsDouble(current);
+        });
     }
 
     /**

@@ -56,7 +56,7 @@ public final class Workers implements AutoCloseable {
         this.size = size;
         this.maxAttempts = maxAttempts;
         this.handler = handler;
-        this.runs = Runs.of(queue.client, queue.keys.prefix(), Clients.workGroupOf(queue.client.async()));
+        this.runs = Runs.of(queue.client, queue.keys.prefix(), Clients.workGroupOf(queue.client));
     }
 
     synchronized void start() {

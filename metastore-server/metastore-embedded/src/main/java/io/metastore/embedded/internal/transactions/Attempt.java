@@ -10,6 +10,7 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
@@ -42,6 +43,7 @@ final class Attempt implements Transaction {
     /** A request of this size is assumed to fit any server's limit, so that small ones need no padding. */
     private static final int ALWAYS_ACCEPTED_BYTES = 12 * 1024;
 
+    final MetaStoreClient client;
     private final KvCalls kv;
     private final Map<String, Optional<KeyValue>> reads = new HashMap<>();
     private final Set<String> prefixes = new HashSet<>();
@@ -65,7 +67,8 @@ final class Attempt implements Transaction {
     private ByteString paddedKey = ByteString.EMPTY;
 
     /** @param revision 0 for the latest */
-    Attempt(KvCalls kv, long revision) {
+    Attempt(MetaStoreClient client, KvCalls kv, long revision) {
+        this.client = client;
         this.kv = kv;
         this.revision = revision;
     }
@@ -204,7 +207,7 @@ final class Attempt implements Transaction {
         if (later == revision) {
             return true;
         }
-        Attempt repeated = new Attempt(kv, later);
+        Attempt repeated = new Attempt(client, kv, later);
         prefixes.forEach(repeated::getPrefix);
         reads.keySet().forEach(repeated::get);
         return repeated.reads.equals(reads);

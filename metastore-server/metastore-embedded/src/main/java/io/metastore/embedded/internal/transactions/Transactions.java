@@ -12,6 +12,7 @@ import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.keys.Namespace;
 import io.metastore.embedded.internal.leases.Leases;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -49,31 +50,27 @@ public final class Transactions {
         this.progressNanos = runtime.nanoTime();
     }
 
-    public <T extends @Nullable Object> T run(KvCalls kv, Function<Transaction, T> function) {
+    public <T extends @Nullable Object> T run(MetaStoreClient client, KvCalls kv, Function<Transaction, T> function) {
         running.incrementAndGet();
         try {
-            return new Transactor(this, kv).run(function);
+            return new Transactor(this, client, kv).run(function);
         } finally {
             running.decrementAndGet();
         }
     }
 
-    /** Rejects a transaction in which the keys of a recipe would be other keys than through its client. Sends no request. */
-    public static void requireNamespaceOf(MetaStoreClient client, Transaction tx, String recipe) {
-        attemptOf(tx).map(Attempt::namespace).ifPresent(given -> requireNamespaceOf(client, given, recipe));
+    /** Returns the client that runs a transaction. Empty for a mock. */
+    public static Optional<MetaStoreClient> clientOf(Transaction tx) {
+        return attemptOf(tx).map(attempt -> attempt.client);
     }
 
-    /** An empty transaction shows the namespace, also through an application's decorator of the client. */
-    private static void requireNamespaceOf(MetaStoreClient client, Namespace given, String recipe) {
-        client.transact(empty -> {
-            Namespace own = attemptOf(empty).map(Attempt::namespace).orElse(given);
-            if (!own.equals(given)) {
-                throw new IllegalArgumentException("%s has the namespace \"%s\", but the transaction has \"%s\""
-                        .formatted(
-                                recipe, own.root().toStringUtf8(), given.root().toStringUtf8()));
-            }
-            return true;
-        });
+    /** Rejects a transaction in which the keys of a recipe would be other keys than in its own namespace. */
+    public static void requireNamespace(Namespace own, Transaction tx, String recipe) {
+        Namespace given = attemptOf(tx).map(Attempt::namespace).orElse(own);
+        if (!own.equals(given)) {
+            throw new IllegalArgumentException("%s has the namespace \"%s\", but the transaction has \"%s\""
+                    .formatted(recipe, own.root().toStringUtf8(), given.root().toStringUtf8()));
+        }
     }
 
     /** Makes the server refuse the transaction unless it accepts a request with so many copies of this key, and so many other bytes. */

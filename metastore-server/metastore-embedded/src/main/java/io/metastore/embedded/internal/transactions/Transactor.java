@@ -9,6 +9,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
+import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.QueueFullException;
@@ -46,6 +47,7 @@ final class Transactor {
     private static final Duration NO_SPACE_MEMORY = Duration.ofSeconds(1);
 
     private final Transactions shared;
+    private final MetaStoreClient client;
     private final KvCalls caller;
     private final long timeoutNanos;
     private final List<Turn> turns = new ArrayList<>();
@@ -62,8 +64,9 @@ final class Transactor {
     /** How many writes the store applied between the reads of the last run and its commit. */
     private long writesAhead;
 
-    Transactor(Transactions shared, KvCalls caller) {
+    Transactor(Transactions shared, MetaStoreClient client, KvCalls caller) {
         this.shared = shared;
+        this.client = client;
         this.caller = caller;
         this.timeoutNanos = TimeUnit.NANOSECONDS.convert(caller.rpc().timeout());
     }
@@ -75,7 +78,7 @@ final class Transactor {
                         ? caller
                         : caller.via(caller.rpc()
                                 .withTimeout(Duration.ofNanos(Math.max(nanosLeft(), timeoutNanos / TIMEOUT_SLICES))));
-                Attempt attempt = new Attempt(kv, 0);
+                Attempt attempt = new Attempt(client, kv, 0);
                 T result;
                 try {
                     result = FunctionScope.run(attempt, () -> function.apply(attempt));

@@ -13,25 +13,25 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
     private static final String INTERNAL = "io.metastore.embedded.internal";
 
+    /** The empty name is the package of the clients. */
     private static final List<String> TOP_TO_BOTTOM =
-            List.of("transactions", "locks", "leases", "watches", "keys", "calls", "work");
+            List.of(".queue", "", ".transactions", ".locks", ".leases", ".watches", ".keys", ".calls", ".work");
 
     @Test
     void eachPackageUsesOnlyThoseBelowIt() {
         JavaClasses classes = new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
                 .importPackages(INTERNAL);
-        List<String> above =
-                new ArrayList<>(List.of("io.metastore.embedded", "io.metastore.embedded.recipes", INTERNAL));
+        List<String> above = new ArrayList<>(List.of("io.metastore.embedded", "io.metastore.embedded.recipes"));
         for (String layer : TOP_TO_BOTTOM) {
             noClasses()
                     .that()
-                    .resideInAPackage(INTERNAL + "." + layer)
+                    .resideInAPackage(INTERNAL + layer)
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(above.toArray(String[]::new))
                     .check(classes);
-            above.add(INTERNAL + "." + layer);
+            above.add(INTERNAL + layer);
         }
     }
 }

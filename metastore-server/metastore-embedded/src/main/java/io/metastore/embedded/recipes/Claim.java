@@ -2,12 +2,16 @@ package io.metastore.embedded.recipes;
 
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
-import io.metastore.embedded.client.Lease;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
+import io.metastore.embedded.internal.queue.Claims;
+import io.metastore.embedded.internal.queue.Claims.Claimed;
+import io.metastore.embedded.internal.queue.JobState;
+import io.metastore.embedded.internal.queue.QueueKeys;
+import io.metastore.embedded.internal.queue.QueueView;
 import io.metastore.embedded.internal.transactions.FunctionScope;
 import io.metastore.embedded.internal.transactions.Transactions;
 import java.util.List;
@@ -20,20 +24,20 @@ import java.util.function.Consumer;
  * to live, and another consumer then gets the job. Thread-safe.
  */
 public final class Claim implements AutoCloseable {
-    final QueueView.Job job;
-    final Lease lease;
-    private final Claims claims;
+    private final MetaStoreClient client;
     private final QueueKeys keys;
-    private final KeyValue entry;
+    private final Claims claims;
+    private final Claimed claimed;
+    private final QueueView.Job job;
     private final AtomicBoolean open = new AtomicBoolean(true);
     private volatile boolean completionTried;
 
-    Claim(Claims claims, QueueView.Job job, KeyValue entry, Lease lease) {
+    Claim(MetaStoreClient client, QueueKeys keys, Claims claims, Claimed claimed) {
+        this.client = client;
+        this.keys = keys;
         this.claims = claims;
-        this.keys = claims.keys;
-        this.job = job;
-        this.entry = entry;
-        this.lease = lease;
+        this.claimed = claimed;
+        this.job = claimed.job();
     }
 
     /** Returns the job's ID. */
@@ -42,11 +46,11 @@ public final class Claim implements AutoCloseable {
     }
 
     public String value() {
-        return entry.value();
+        return claimed.entry().value();
     }
 
     public byte[] valueBytes() {
-        return entry.valueBytes();
+        return claimed.entry().valueBytes();
     }
 
     /** Returns 1 for the job's first claim. The store counts claims, so those of a process that crashed count too. */
@@ -56,7 +60,7 @@ public final class Claim implements AutoCloseable {
 
     /** Reads why a job of {@link WorkQueue#deadLetters} has failed. Empty for other jobs. */
     public Optional<String> error() {
-        return claims.client.get(keys.error(id())).map(KeyValue::value);
+        return client.get(keys.error(id())).map(KeyValue::value);
     }
 
     /** Returns a condition that is true only while this claim is held. */
@@ -75,7 +79,7 @@ public final class Claim implements AutoCloseable {
 
     /** Returns false once the claim is completed or closed, or its lease may have expired. Sends no request. */
     public boolean isHeld() {
-        return open.get() && lease.isAlive();
+        return open.get() && claimed.lease().isAlive();
     }
 
     /** Like {@link #complete(Consumer)}, for writes that need no reads. */
@@ -96,7 +100,7 @@ public final class Claim implements AutoCloseable {
         }
         completionTried = true;
         try {
-            claims.client.transact(tx -> {
+            client.transact(tx -> {
                 tx.require(guard());
                 tx.require(jobIsUnchanged());
                 tx.delete(keys.job(id()));
@@ -119,7 +123,7 @@ public final class Claim implements AutoCloseable {
             return false;
         }
         if (open.compareAndSet(true, false)) {
-            claims.onCompleted(this);
+            claims.onEnded(claimed);
         }
         return true;
     }
@@ -148,7 +152,7 @@ public final class Claim implements AutoCloseable {
 
     void fail(JobState next) {
         if (open.compareAndSet(true, false)) {
-            claims.onFailed(this, next);
+            claims.onFailed(claimed, next);
         }
     }
 }

@@ -9,6 +9,7 @@ import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Scan;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.keys.StoredKeyValue;
+import io.metastore.embedded.internal.queue.QueueKeys;
 import io.metastore.embedded.internal.transactions.Transactions;
 import java.util.HashMap;
 import java.util.List;

@@ -16,6 +16,7 @@ import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.internal.Clients;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
+import io.metastore.embedded.internal.queue.JobState;
 import io.metastore.embedded.internal.work.Run;
 import io.metastore.embedded.internal.work.Runs;
 import java.time.Duration;

@@ -15,6 +15,10 @@ import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.keys.Keys;
+import io.metastore.embedded.internal.queue.Claims;
+import io.metastore.embedded.internal.queue.Claims.Claimed;
+import io.metastore.embedded.internal.queue.QueueKeys;
+import io.metastore.embedded.internal.queue.QueueView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,10 +57,11 @@ final class QueueConsumer extends Recipe {
 
     final QueueView view;
     final Claims claims;
+    private final MetaStoreClient client;
     private final AsyncMetaStoreClient async;
     private final Session session;
     private final QueueKeys keys;
-    private final Queue<CompletableFuture<Claim>> workers = new ConcurrentLinkedQueue<>();
+    private final Queue<CompletableFuture<Claimed>> workers = new ConcurrentLinkedQueue<>();
     private volatile CompletableFuture<Boolean> changed = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<Lock> turn;
     private volatile boolean claiming;
@@ -68,16 +73,17 @@ final class QueueConsumer extends Recipe {
 
     QueueConsumer(MetaStoreClient client, Session session, QueueKeys keys, Duration ttl, LongAdder failures) {
         super(client, keys.prefix());
+        this.client = client;
         this.async = client.withLockTtl(ttl).async();
         this.session = session;
         this.keys = keys;
         this.view = new QueueView(keys);
-        this.claims = new Claims(client, session, keys, view, ttl, failures);
+        this.claims = new Claims(session, keys, view, ttl, failures);
     }
 
     /** Waits for a job; without a limit if {@code wait} is null. */
     Optional<Claim> take(@Nullable Duration wait) throws InterruptedException {
-        CompletableFuture<Claim> worker = new CompletableFuture<>();
+        CompletableFuture<Claimed> worker = new CompletableFuture<>();
         workers.add(worker);
         wake();
         if (stopped) {
@@ -97,10 +103,10 @@ final class QueueConsumer extends Recipe {
             }
             throw interrupted;
         }
-        return withdraw(worker) ? Optional.empty() : Optional.of(Futures.await(worker));
+        return withdraw(worker) ? Optional.empty() : Optional.of(new Claim(client, keys, claims, Futures.await(worker)));
     }
 
-    private void poll(CompletableFuture<Claim> worker, Duration wait) throws InterruptedException, ExecutionException {
+    private void poll(CompletableFuture<Claimed> worker, Duration wait) throws InterruptedException, ExecutionException {
         boolean done = isDoneWithin(worker, wait);
         for (long steps = POLL_GRACE.dividedBy(POLL_STEP); !done && steps > 0 && mayFindJob(); steps--) {
             done = isDoneWithin(worker, POLL_STEP);
@@ -122,7 +128,7 @@ final class QueueConsumer extends Recipe {
     }
 
     @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
-    private boolean withdraw(CompletableFuture<Claim> worker) {
+    private boolean withdraw(CompletableFuture<Claimed> worker) {
         boolean withdrawn = worker.cancel(false);
         if (withdrawn) {
             workers.remove(worker);
@@ -274,7 +280,7 @@ final class QueueConsumer extends Recipe {
     private boolean claim() {
         claiming = true;
         try {
-            List<Claim> won = claims.claim(workers.size(), this);
+            List<Claimed> won = claims.claim(workers.size(), this::await);
             lastClaimFailed = false;
             won.forEach(this::handOver);
             return !won.isEmpty();
@@ -283,8 +289,8 @@ final class QueueConsumer extends Recipe {
         }
     }
 
-    private void handOver(Claim claim) {
-        for (CompletableFuture<Claim> worker = workers.poll(); worker != null; worker = workers.poll()) {
+    private void handOver(Claimed claim) {
+        for (CompletableFuture<Claimed> worker = workers.poll(); worker != null; worker = workers.poll()) {
             if (worker.complete(claim)) {
                 return;
             }
@@ -293,7 +299,7 @@ final class QueueConsumer extends Recipe {
     }
 
     private void failWorkers(RejectedException cause) {
-        for (CompletableFuture<Claim> worker = workers.poll(); worker != null; worker = workers.poll()) {
+        for (CompletableFuture<Claimed> worker = workers.poll(); worker != null; worker = workers.poll()) {
             worker.completeExceptionally(cause);
         }
     }

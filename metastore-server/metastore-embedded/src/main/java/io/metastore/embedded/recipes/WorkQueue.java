@@ -12,6 +12,8 @@ import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.Clients;
 import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.ClientMetrics;
+import io.metastore.embedded.internal.queue.JobState;
+import io.metastore.embedded.internal.queue.QueueKeys;
 import io.metastore.embedded.internal.transactions.FunctionScope;
 import io.metastore.embedded.internal.transactions.Transactions;
 import io.metastore.embedded.metrics.MetricsSink.Kind;

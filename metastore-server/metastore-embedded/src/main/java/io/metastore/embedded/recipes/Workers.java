@@ -7,6 +7,7 @@ import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.queue.JobState;
 import io.metastore.embedded.internal.work.Run;
 import io.metastore.embedded.internal.work.Runs;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 /**
- * Coordination that recovers from outages, lost leases and compaction. The recipes work with every client, in process and remotely.
+ * Coordination that recovers from outages, lost leases and compaction. The recipes take any client, in process or remote. They also use
+ * the library's internals, which they reach through {@link io.metastore.embedded.client.MetaStoreClient#unwrap}.
  *
- * <p>The queue starts at {@code WorkQueue}. {@code QueueKeys} and {@code JobState} are its stored format. {@code QueueConsumer} follows the
- * keys in a {@code QueueView}, and takes jobs through {@code Claims}. {@code Workers} run each {@code Claim}, and {@code DeadLetters} moves
- * the jobs that fail for good.
+ * <p>The queue starts at {@code WorkQueue}. Its {@code QueueConsumer} claims jobs with the package {@code internal.queue}. {@code Workers}
+ * run each {@code Claim}, and {@code DeadLetters} moves the jobs that fail for good.
  */
 @NullMarked
 package io.metastore.embedded.recipes;

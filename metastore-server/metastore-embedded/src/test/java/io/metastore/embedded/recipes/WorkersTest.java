@@ -8,6 +8,7 @@ import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.Query;
+import io.metastore.embedded.internal.queue.JobState;
 import io.metastore.embedded.testing.TestCluster;
 import java.time.Duration;
 import java.util.List;

@@ -1,47 +1,47 @@
-package io.metastore.embedded.recipes;
+package io.metastore.embedded.internal.queue;
 
 /**
  * The keys of a work queue.
  *
  * @param holdsDeadLetters whether another queue has opened this one as its dead letters
  */
-record QueueKeys(String prefix, boolean holdsDeadLetters) {
+public record QueueKeys(String prefix, boolean holdsDeadLetters) {
     private static final String DEAD = "dead/";
 
-    QueueKeys(String prefix) {
+    public QueueKeys(String prefix) {
         this(prefix, false);
     }
 
-    String job(String id) {
+    public String job(String id) {
         return prefix + "jobs/" + id;
     }
 
     /** Has its consumer's lease. */
-    String claim(String id) {
+    public String claim(String id) {
         return prefix + "claims/" + id;
     }
 
     /** Holds a {@link JobState}, which counts only if the job was not written after it. It sorts after the job, so a mirror keeps that order. */
-    String state(String id) {
+    public String state(String id) {
         return prefix + "state/" + id;
     }
 
     /** The lock at which idle consumers wait. */
-    String line() {
+    public String line() {
         return prefix + "idle";
     }
 
-    QueueKeys deadLetters() {
+    public QueueKeys deadLetters() {
         return new QueueKeys(prefix + DEAD, true);
     }
 
     /** An application can open dead letters by their prefix, but can also have an ordinary queue such as {@code undead/}. */
-    boolean mayHoldDeadLetters() {
+    public boolean mayHoldDeadLetters() {
         return prefix.endsWith(DEAD);
     }
 
     /** Only a dead letter has this key. */
-    String error(String id) {
+    public String error(String id) {
         return prefix + "errors/" + id;
     }
 }

@@ -1,4 +1,4 @@
-package io.metastore.embedded.recipes;
+package io.metastore.embedded.internal.queue;
 
 import static java.util.Objects.requireNonNull;
 
@@ -24,11 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One consumer's copy of a queue's keys, without the values of the jobs. Thread-safe. */
-final class QueueView {
+public final class QueueView {
     private static final Logger LOG = LoggerFactory.getLogger(QueueView.class);
 
     /** A free job, with the revisions of its keys, or 0 for an absent key. */
-    record Job(String id, long revision, long stateRevision, long claimRevision, int attempts) {}
+    public record Job(String id, long revision, long stateRevision, long claimRevision, int attempts) {}
 
     /** The keys of one ID. It must not change while it is in a sorted set. */
     private static final class Slot {
@@ -99,7 +99,7 @@ final class QueueView {
     private long readySinceNanos;
     private boolean ambiguous;
 
-    QueueView(QueueKeys keys) {
+    public QueueView(QueueKeys keys) {
         this.keys = keys;
     }
 
@@ -108,7 +108,7 @@ final class QueueView {
     }
 
     /** Replaces the copy by a listing. */
-    synchronized void reset(List<KeyValue> listing, long listedRevision) {
+    public synchronized void reset(List<KeyValue> listing, long listedRevision) {
         Map<String, Slot> before = new HashMap<>(slots);
         slots.clear();
         ready.clear();
@@ -128,7 +128,7 @@ final class QueueView {
     }
 
     /** Takes a whole revision, because a completed job must not look free between the deletions of its keys. */
-    synchronized void apply(List<WatchEvent> events) {
+    public synchronized void apply(List<WatchEvent> events) {
         for (WatchEvent event : events) {
             apply(event.key(), event.current().orElse(null));
             revision = event.revision();
@@ -177,7 +177,7 @@ final class QueueView {
     }
 
     /** Whether the copy must be replaced by a listing. */
-    synchronized boolean isAmbiguous() {
+    public synchronized boolean isAmbiguous() {
         return ambiguous;
     }
 
@@ -259,14 +259,14 @@ final class QueueView {
     }
 
     /** Counts the free jobs that are due. */
-    synchronized int readyCount() {
+    public synchronized int readyCount() {
         while (millisUntilDue() <= 0) {
             markReady(delayed.removeFirst());
         }
         return ready.size();
     }
 
-    synchronized long millisUntilDue() {
+    public synchronized long millisUntilDue() {
         return delayed.isEmpty()
                 ? Long.MAX_VALUE
                 : delayed.getFirst().state().notBeforeMillis() - System.currentTimeMillis();
@@ -277,29 +277,29 @@ final class QueueView {
     }
 
     /** Returns for how long some job has been ready without a break, or 0. */
-    synchronized long backlogNanos() {
+    public synchronized long backlogNanos() {
         return readyCount() == 0 ? 0 : System.nanoTime() - readySinceNanos;
     }
 
-    synchronized int idleConsumers() {
+    public synchronized int idleConsumers() {
         return idleConsumers.size();
     }
 
     /** Whether the copy has seen all earlier holders of the lock leave the line, and so has their claims. */
-    synchronized boolean hasSeenHandoverTo(long fencingToken) {
+    public synchronized boolean hasSeenHandoverTo(long fencingToken) {
         return idleConsumers.values().stream().allMatch(joined -> joined >= fencingToken);
     }
 
-    synchronized int deadLetterCount() {
+    public synchronized int deadLetterCount() {
         return deadLetters.size();
     }
 
-    synchronized long jobCount() {
+    public synchronized long jobCount() {
         return slots.values().stream().filter(slot -> slot.jobRevision != 0).count();
     }
 
     /** Returns for how long the oldest job has been due. */
-    synchronized long oldestAgeMillis() {
+    public synchronized long oldestAgeMillis() {
         long now = System.currentTimeMillis();
         return now
                 - slots.values().stream()

@@ -1,11 +1,11 @@
-package io.metastore.embedded.recipes;
+package io.metastore.embedded.internal.queue;
 
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.Lists;
 import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Lease;
-import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.RejectedException;
@@ -15,7 +15,7 @@ import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.keys.KvCalls.Choice;
-import io.metastore.embedded.recipes.QueueView.Job;
+import io.metastore.embedded.internal.queue.QueueView.Job;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes and gives up the claims of one consumer. Their lease lives until the consumer has stopped and the last claim has ended. Thread-safe. */
-final class Claims {
+public final class Claims {
     private static final Logger LOG = LoggerFactory.getLogger(Claims.class);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
@@ -44,13 +44,20 @@ final class Claims {
     /** Protobuf limits the nesting of a message. */
     private static final int MAX_ALTERNATIVES = 32;
 
-    final MetaStoreClient client;
-    final QueueKeys keys;
+    /** A job, its value and the lease of its claim. */
+    public record Claimed(Job job, KeyValue entry, Lease lease) {}
+
+    /** Waits for a result, and throws {@link CancellationException} when the consumer is closed. */
+    public interface Waiter {
+        <T> T await(CompletableFuture<T> result);
+    }
+
+    private final QueueKeys keys;
     private final Session session;
     private final QueueView view;
     private final Duration ttl;
     private final LongAdder failures;
-    private final Set<Claim> running = ConcurrentHashMap.newKeySet();
+    private final Set<Claimed> running = ConcurrentHashMap.newKeySet();
     private final Set<CompletableFuture<Void>> returning = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Lease lease;
     private volatile boolean stopped;
@@ -63,8 +70,7 @@ final class Claims {
     /** Follows the number of consumers that claim at the same moment. Confined to the consumer's thread. */
     private int alternatives = 1;
 
-    Claims(MetaStoreClient client, Session session, QueueKeys keys, QueueView view, Duration ttl, LongAdder failures) {
-        this.client = client;
+    public Claims(Session session, QueueKeys keys, QueueView view, Duration ttl, LongAdder failures) {
         this.keys = keys;
         this.session = session;
         this.view = view;
@@ -76,7 +82,7 @@ final class Claims {
      * Claims up to {@code demand} jobs. Other consumers may be claiming the oldest ones, so the request names the following ones as
      * alternatives. Returns no claim if all are taken; the watch then reports that.
      */
-    List<Claim> claim(int demand, Recipe waiter) {
+    public List<Claimed> claim(int demand, Waiter waiter) {
         int groupSize = Math.max(1, Math.min(demand, maxJobs / alternatives));
         List<Job> jobs = view.oldestReady(Math.min(groupSize * alternatives, maxJobs));
         if (jobs.isEmpty()) {
@@ -110,7 +116,7 @@ final class Claims {
         return open(choice, groups, current);
     }
 
-    private List<Claim> open(Optional<Choice> choice, List<List<Job>> groups, Lease current) {
+    private List<Claimed> open(Optional<Choice> choice, List<List<Job>> groups, Lease current) {
         return choice.map(won -> groups.get(won.index()).stream()
                         .map(job -> open(job, current, won.result()))
                         .toList())
@@ -134,16 +140,16 @@ final class Claims {
         return new Txn(free, operations, List.of());
     }
 
-    private Claim open(Job job, Lease current, TxnResult result) {
+    private Claimed open(Job job, Lease current, TxnResult result) {
         Job claimed = new Job(job.id(), job.revision(), result.revision(), result.revision(), job.attempts() + 1);
-        Claim claim = new Claim(this, claimed, result.get(keys.job(job.id())).orElseThrow(), current);
+        Claimed claim = new Claimed(claimed, result.get(keys.job(job.id())).orElseThrow(), current);
         running.add(claim);
         view.onReceived(job.id(), result.revision(), current.id());
         return claim;
     }
 
     /** A lost lease is left to expire, because workers may still complete its claims. */
-    private Lease liveLease(Recipe waiter) {
+    private Lease liveLease(Waiter waiter) {
         Lease current = lease;
         if (current == null || !current.isAlive()) {
             CompletableFuture<Lease> granted = Futures.deliver(
@@ -157,11 +163,11 @@ final class Claims {
     }
 
     /** Tells a view that was listed again which claims have a worker. */
-    void markRunning() {
-        running.forEach(claim -> view.onReceived(claim.id(), claim.fencingToken(), claim.lease.id()));
+    public void markRunning() {
+        running.forEach(claim -> view.onReceived(claim.job().id(), claim.job().claimRevision(), claim.lease().id()));
     }
 
-    int runningCount() {
+    public int runningCount() {
         return running.size();
     }
 
@@ -171,7 +177,7 @@ final class Claims {
      *
      * @param onProgress asks for the next call
      */
-    void cleanUp(Runnable onProgress) {
+    public void cleanUp(Runnable onProgress) {
         view.takeUnreceived().forEach(job -> undo(job, requireNonNull(lease)));
         List<Job> orphans = deletingStates ? List.of() : view.takeOrphans(maxJobs);
         if (orphans.isEmpty()) {
@@ -203,24 +209,22 @@ final class Claims {
         return new Txn(stillOrphans, deletions, List.of());
     }
 
-    void onCompleted(Claim claim) {
+    public void onEnded(Claimed claim) {
         running.remove(claim);
         releaseIfUnused();
     }
 
     /** Returns a job whose attempt has failed, to the end of the queue. */
-    void onFailed(Claim claim, JobState next) {
+    public void onFailed(Claimed claim, JobState next) {
         failures.increment();
-        giveBack(claim.job, claim.lease, Op.put(keys.state(claim.id()), next.format()));
-        running.remove(claim);
-        releaseIfUnused();
+        giveBack(claim.job(), claim.lease(), Op.put(keys.state(claim.job().id()), next.format()));
+        onEnded(claim);
     }
 
     /** Returns a job that no worker has started. */
-    void onUnwanted(Claim claim) {
-        undo(claim.job, claim.lease);
-        running.remove(claim);
-        releaseIfUnused();
+    public void onUnwanted(Claimed claim) {
+        undo(claim.job(), claim.lease());
+        onEnded(claim);
     }
 
     /** The claim does not count as an attempt, and a new job keeps its place. */
@@ -270,7 +274,7 @@ final class Claims {
     }
 
     /** Revokes the lease, or leaves that to the end of the last running job. */
-    void stop() {
+    public void stop() {
         stopped = true;
         releaseIfUnused();
     }

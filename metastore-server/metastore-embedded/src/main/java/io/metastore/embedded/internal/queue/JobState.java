@@ -1,4 +1,4 @@
-package io.metastore.embedded.recipes;
+package io.metastore.embedded.internal.queue;
 
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  *
  * @param notBeforeMillis since the epoch, by the clock of the process that wrote it
  */
-record JobState(int attempts, long notBeforeMillis) {
+public record JobState(int attempts, long notBeforeMillis) {
     static final JobState NEW = new JobState(0, 0);
 
     private static final Pattern FORMAT = Pattern.compile("(\\d{1,9}) (\\d{1,18})");
@@ -22,36 +22,36 @@ record JobState(int attempts, long notBeforeMillis) {
     private static final long MAX_CHOSEN_DELAY_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     /** A value that an operator has mistyped must not hold the job back. */
-    static JobState parse(String text) {
+    public static JobState parse(String text) {
         Matcher numbers = FORMAT.matcher(text.strip());
         return numbers.matches()
                 ? new JobState(Integer.parseInt(numbers.group(1)), Long.parseLong(numbers.group(2)))
                 : NEW;
     }
 
-    static JobState delayedBy(Duration delay) {
+    public static JobState delayedBy(Duration delay) {
         return new JobState(
                 0, System.currentTimeMillis() + TimeUnit.NANOSECONDS.toMillis(TimeUnit.NANOSECONDS.convert(delay)));
     }
 
     /** The state if this attempt fails now. */
-    static JobState afterAttempt(int attempt) {
+    public static JobState afterAttempt(int attempt) {
         return new JobState(attempt, System.currentTimeMillis() + retryDelayMillis(attempt));
     }
 
     /** The state if this attempt fails now, and its handler has chosen the delay. */
-    static JobState afterAttempt(int attempt, Duration delay) {
+    public static JobState afterAttempt(int attempt, Duration delay) {
         long millis = Math.clamp(TimeUnit.MILLISECONDS.convert(delay), 0, MAX_CHOSEN_DELAY_MILLIS);
         return new JobState(attempt, System.currentTimeMillis() + millis);
     }
 
     /** The state if a full store has failed this attempt, which then does not count. */
-    static JobState afterNoSpace(int attempt) {
+    public static JobState afterNoSpace(int attempt) {
         return new JobState(attempt - 1, System.currentTimeMillis() + NO_SPACE_DELAY_MILLIS);
     }
 
     /** Keeps a clock that was far ahead from delaying a retry for longer than any other. */
-    JobState withRetryLimited() {
+    public JobState withRetryLimited() {
         return attempts == 0
                 ? this
                 : new JobState(
@@ -59,12 +59,12 @@ record JobState(int attempts, long notBeforeMillis) {
     }
 
     /** Random, so that the jobs of a crashed process do not stay together with the one that crashes it. */
-    static long retryDelayMillis(int attempt) {
+    public static long retryDelayMillis(int attempt) {
         double longest = Math.min((double) MAX_DELAY_MILLIS, FIRST_DELAY_MILLIS * Math.pow(DELAY_GROWTH, attempt - 1));
         return (long) (longest * ThreadLocalRandom.current().nextDouble(0.5, 1));
     }
 
-    String format() {
+    public String format() {
         return attempts + " " + notBeforeMillis;
     }
 }

@@ -5,13 +5,13 @@ import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.Clients;
-import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.transactions.FunctionScope;
 import io.metastore.embedded.internal.transactions.Transactions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * A number in one key, in decimal. Each addition is applied exactly once, as in {@link MetaStoreClient#transact}, so increments
@@ -20,7 +20,8 @@ import java.util.concurrent.CompletableFuture;
 public final class Counter {
     private final MetaStoreClient client;
     private final String key;
-    private final Session session;
+    /** Runs the transactions, so that an interrupt of one caller does not fail the others. */
+    private final Executor threads;
 
     // Guarded by this.
     private final List<Addition> waiting = new ArrayList<>();
@@ -31,7 +32,7 @@ public final class Counter {
     private Counter(MetaStoreClient client, String key) {
         this.client = client;
         this.key = Recipe.requireName(key);
-        this.session = Clients.sessionOf(client);
+        this.threads = Clients.sessionOf(client).runtime()::runCallback;
     }
 
     /** Sends no request. The counter is 0 while the key is absent. */
@@ -63,8 +64,7 @@ public final class Counter {
             committing = true;
         }
         if (starts) {
-            // On another thread, so that an interrupt of one caller does not fail the others.
-            session.runtime().runCallback(this::commitAll);
+            threads.execute(this::commitAll);
         }
         return Futures.await(addition.result());
     }
@@ -81,7 +81,7 @@ public final class Counter {
      * @throws IllegalArgumentException if the transaction has another namespace than this counter
      */
     public long add(Transaction tx, long delta) {
-        Transactions.requireNamespace(session.kv().namespace(), tx, "the counter " + key);
+        Transactions.requireNamespace(Clients.sessionOf(client).kv().namespace(), tx, "the counter " + key);
         return addIn(tx, delta);
     }
 

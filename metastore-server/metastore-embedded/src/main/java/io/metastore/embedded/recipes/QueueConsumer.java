@@ -11,6 +11,7 @@ import io.metastore.embedded.client.Query;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
+import io.metastore.embedded.internal.Clients;
 import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
@@ -71,11 +72,11 @@ final class QueueConsumer extends Recipe {
     /** Confined to the consumer's thread. */
     private boolean lastClaimFailed;
 
-    QueueConsumer(MetaStoreClient client, Session session, QueueKeys keys, Duration ttl, LongAdder failures) {
+    QueueConsumer(MetaStoreClient client, QueueKeys keys, Duration ttl, LongAdder failures) {
         super(client, keys.prefix());
         this.client = client;
         this.async = client.withLockTtl(ttl).async();
-        this.session = session;
+        this.session = Clients.sessionOf(client);
         this.keys = keys;
         this.view = new QueueView(keys);
         this.claims = new Claims(session, keys, view, ttl, failures);

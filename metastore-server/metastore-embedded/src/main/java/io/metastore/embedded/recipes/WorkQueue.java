@@ -44,7 +44,6 @@ public final class WorkQueue implements AutoCloseable {
     final DeadLetters letters;
     final LongAdder failures = new LongAdder();
     final MetaStoreClient client;
-    private final Session session;
     private final Duration ttl;
 
     /** Written under this. */
@@ -60,7 +59,6 @@ public final class WorkQueue implements AutoCloseable {
             throw new IllegalArgumentException("the time to live must be positive: " + ttl);
         }
         this.client = client;
-        this.session = Clients.sessionOf(client);
         this.keys = keys;
         this.letters = new DeadLetters(client, keys);
         this.ttl = ttl;
@@ -129,7 +127,7 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Like {@link #add(Transaction, String, String, Duration)}. */
     public boolean add(Transaction tx, String id, byte[] value, Duration delay) {
-        Transactions.requireNamespace(session.kv().namespace(), tx, "the queue " + keys.prefix());
+        Transactions.requireNamespace(Clients.sessionOf(client).kv().namespace(), tx, "the queue " + keys.prefix());
         if (tx.get(keys.job(id)).isPresent()) {
             Transactions.markDropsJob(tx);
             return false;
@@ -220,7 +218,7 @@ public final class WorkQueue implements AutoCloseable {
             meters = addMeters();
         }
         if (current == null || current.hasStopped()) {
-            current = new QueueConsumer(client, session, keys, ttl, failures);
+            current = new QueueConsumer(client, keys, ttl, failures);
             consumer = current;
             current.launch();
         }
@@ -253,6 +251,7 @@ public final class WorkQueue implements AutoCloseable {
     }
 
     private Runnable addMeter(Kind kind, String name, String description, ToDoubleFunction<QueueConsumer> value) {
+        Session session = Clients.sessionOf(client);
         ClientMetrics metrics = session.runtime().metrics();
         if (metrics == null) {
             return () -> {};

@@ -19,6 +19,7 @@ import io.metastore.embedded.internal.queue.QueueView.Job;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -57,7 +58,7 @@ public final class Claims {
     private final QueueView view;
     private final Duration ttl;
     private final LongAdder failures;
-    private final Set<Claimed> running = ConcurrentHashMap.newKeySet();
+    private final Map<Job, Lease> running = new ConcurrentHashMap<>();
     private final Set<CompletableFuture<Void>> returning = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Lease lease;
     private volatile boolean stopped;
@@ -143,7 +144,7 @@ public final class Claims {
     private Claimed open(Job job, Lease current, TxnResult result) {
         Job claimed = new Job(job.id(), job.revision(), result.revision(), result.revision(), job.attempts() + 1);
         Claimed claim = new Claimed(claimed, result.get(keys.job(job.id())).orElseThrow(), current);
-        running.add(claim);
+        running.put(claimed, current);
         view.onReceived(job.id(), result.revision(), current.id());
         return claim;
     }
@@ -164,7 +165,7 @@ public final class Claims {
 
     /** Tells a view that was listed again which claims have a worker. */
     public void markRunning() {
-        running.forEach(claim -> view.onReceived(claim.job().id(), claim.job().claimRevision(), claim.lease().id()));
+        running.forEach((job, owner) -> view.onReceived(job.id(), job.claimRevision(), owner.id()));
     }
 
     public int runningCount() {
@@ -210,7 +211,7 @@ public final class Claims {
     }
 
     public void onEnded(Claimed claim) {
-        running.remove(claim);
+        running.remove(claim.job());
         releaseIfUnused();
     }
 

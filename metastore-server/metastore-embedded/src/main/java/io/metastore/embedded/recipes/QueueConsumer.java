@@ -104,10 +104,13 @@ final class QueueConsumer extends Recipe {
             }
             throw interrupted;
         }
-        return withdraw(worker) ? Optional.empty() : Optional.of(new Claim(client, keys, claims, Futures.await(worker)));
+        return withdraw(worker)
+                ? Optional.empty()
+                : Optional.of(new Claim(client, keys, claims, Futures.await(worker)));
     }
 
-    private void poll(CompletableFuture<Claimed> worker, Duration wait) throws InterruptedException, ExecutionException {
+    private void poll(CompletableFuture<Claimed> worker, Duration wait)
+            throws InterruptedException, ExecutionException {
         boolean done = isDoneWithin(worker, wait);
         for (long steps = POLL_GRACE.dividedBy(POLL_STEP); !done && steps > 0 && mayFindJob(); steps--) {
             done = isDoneWithin(worker, POLL_STEP);

@@ -91,8 +91,9 @@ public final class Claims {
         }
         Lease current = liveLease(waiter);
         List<List<Job>> groups = Lists.partition(jobs, groupSize);
-        CompletableFuture<Optional<Choice>> request = session.kv().commitFirst(
-                groups.stream().map(group -> claimAll(group, current)).toList());
+        CompletableFuture<Optional<Choice>> request = session.kv()
+                .commitFirst(
+                        groups.stream().map(group -> claimAll(group, current)).toList());
         Optional<Choice> choice;
         try {
             choice = waiter.await(request.copy());

@@ -64,6 +64,7 @@ final class Transactor {
     /** How many writes the store applied between the reads of the last run and its commit. */
     private long writesAhead;
 
+
     Transactor(Transactions shared, MetaStoreClient client, KvCalls caller) {
         this.shared = shared;
         this.client = client;

@@ -4,7 +4,10 @@ import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.metastore.api.Reserved;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
@@ -40,6 +43,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ContentionSimulationTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
+    private static final TxnRequest UNRELATED_WRITE = TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder()
+                    .setRequestPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("unrelated"))))
+            .build();
 
     private final SimulatedStore store = new SimulatedStore();
     private final SimulatedClock clock = new SimulatedClock();
@@ -85,6 +92,32 @@ class ContentionSimulationTest {
 
         System.out.println("seed " + seed + ", most overtaken " + mostOvertaken);
         assertThat(mostOvertaken).hasValueLessThan(40 * callers);
+    }
+
+    /** To a client, unrelated writes look like the failed commits of a crowd. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void unrelatedWritesDelayALoserOnlyWithinABound(long seed) throws Exception {
+        List<MetaStoreClient> clients = clientsAfterFaults(seed, 2);
+        int losses = 60;
+        AtomicInteger runs = new AtomicInteger();
+        long start = clock.nanoTime();
+
+        inParallel(
+                1,
+                _ -> clients.getFirst().transact(tx -> {
+                    add(tx, "hot", 1);
+                    if (runs.incrementAndGet() <= losses) {
+                        elsewhere(() -> clients.getLast().transact(rival -> add(rival, "hot", 1)));
+                        IntStream.range(0, 20).forEach(_ -> store.handle(UNRELATED_WRITE));
+                    }
+                    return true;
+                }));
+
+        // A commit takes a write's latency and a response's.
+        long commitsPerLoss = (clock.nanoTime() - start) / (2 * writeLatency.toNanos()) / losses;
+        System.out.println("seed " + seed + ", commits per loss " + commitsPerLoss);
+        assertThat(commitsPerLoss).isLessThan(60);
     }
 
     @ParameterizedTest(name = "seed {0}")

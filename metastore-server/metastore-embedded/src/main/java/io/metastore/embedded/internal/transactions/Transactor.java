@@ -41,7 +41,9 @@ final class Transactor {
     private static final int TURN_SLICES = 32;
 
     private static final int BACKOFF_GROWTH = 8;
-    private static final int MAX_BACKOFF_COMMITS = 256;
+
+    /** On a busy store, pauses reach this limit. A lower one shortens the longest waits there, but makes a crowd on one key write more. */
+    private static final int MAX_BACKOFF_COMMITS = 64;
 
     /** Each refusal of a remote client costs the store a fence, so callers that retry at once would use up the consumers' space. */
     private static final Duration NO_SPACE_MEMORY = Duration.ofSeconds(1);
@@ -63,7 +65,6 @@ final class Transactor {
 
     /** How many writes the store applied between the reads of the last run and its commit. */
     private long writesAhead;
-
 
     Transactor(Transactions shared, MetaStoreClient client, KvCalls caller) {
         this.shared = shared;

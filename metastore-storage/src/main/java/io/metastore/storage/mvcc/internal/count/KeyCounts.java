@@ -150,24 +150,24 @@ public final class KeyCounts {
         return count;
     }
 
-    /** Undoes the deltas after the revision or leaves the changed blocks to a scan, whichever is less work. */
+    /** Undoes the deltas after the revision. If some of those are no longer known, leaves the changed blocks to a scan. */
     private long countBlocks(KeyRange aligned, long revision, List<KeyRange> toScan) {
         long count = blocks.sum(aligned.start(), aligned.end());
-        boolean canUndo = revision >= recent.floor();
-        int limit = canUndo ? recent.countAfter(revision) / FULL_BLOCK : MAX_RECOUNTED_BLOCKS;
-        List<Block> changed = limit == 0 ? List.of() : blocks.changedAfter(revision, aligned, limit);
-        if (changed.size() < limit) {
-            for (Block block : changed) {
-                count -= block.count;
-                toScan.add(new KeyRange(block.start, blocks.endOf(block)));
-            }
-            return count;
+        if (revision >= recent.floor()) {
+            return blocks.changedAfter(revision, aligned, 1).isEmpty()
+                    ? count
+                    : count - recent.sumAfter(revision, aligned);
         }
-        if (canUndo) {
-            return count - recent.sumAfter(revision, aligned);
+        List<Block> changed = blocks.changedAfter(revision, aligned, MAX_RECOUNTED_BLOCKS);
+        if (changed.size() == MAX_RECOUNTED_BLOCKS) {
+            toScan.add(aligned);
+            return 0;
         }
-        toScan.add(aligned);
-        return 0;
+        for (Block block : changed) {
+            count -= block.count;
+            toScan.add(new KeyRange(block.start, blocks.endOf(block)));
+        }
+        return count;
     }
 
     /** See {@link CountBlocks#skipEmpty}. The revision must be published. */

@@ -1,7 +1,6 @@
 package io.metastore.storage.mvcc.internal.count;
 
 import io.metastore.storage.mvcc.KeyRange;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -68,21 +67,6 @@ public final class RecentDeltas {
             }
         });
         return sum[0];
-    }
-
-    /** The number of deltas after {@code revision}. */
-    int countAfter(long revision) {
-        long low = dropped;
-        long high = added;
-        while (low < high) {
-            long middle = (low + high) >>> 1;
-            if (Objects.requireNonNull(ring[slot(middle)]).revision() <= revision) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return (int) (added - low);
     }
 
     void forEachAfter(long revision, Consumer<LiveDelta> visitor) {

@@ -77,6 +77,11 @@ public final class PendingView implements VersionSource {
         return count;
     }
 
+    @Override
+    public long countPaged(KeyRange range, boolean reverse, Key last, long passed) {
+        return revision <= txn.revision() ? stored().countPaged(range, reverse, last, passed) : count(range);
+    }
+
     /** Keeps the value of a pending version, which is not in the history yet. */
     @Override
     public KeyVersion slim(KeyVersion version) {

@@ -93,6 +93,17 @@ public final class PublishedView implements VersionSource {
     }
 
     @Override
+    public long countPaged(KeyRange range, boolean reverse, Key last, long passed) {
+        long count = txn.pageCounts().count(revision, reverse, range, this::count);
+        if (txn.isValid()) {
+            // The rest includes the last key, because some clients start their next page with it.
+            KeyRange rest = reverse ? new KeyRange(range.start(), last.successor()) : new KeyRange(last, range.end());
+            txn.pageCounts().remember(revision, reverse, rest, count - passed);
+        }
+        return count;
+    }
+
+    @Override
     public KeyVersion slim(KeyVersion version) {
         return version.slim(txn.history());
     }

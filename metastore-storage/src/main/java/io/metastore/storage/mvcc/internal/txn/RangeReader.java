@@ -116,11 +116,14 @@ public final class RangeReader {
     }
 
     private RangeResult readInKeyOrder(long storeRevision) {
-        VersionSource.Versions versions = source.versions(query.range(), query.order() == SortOrder.DESCEND);
+        boolean reverse = query.order() == SortOrder.DESCEND;
+        VersionSource.Versions versions = source.versions(query.range(), reverse);
         BodyBuilder body = new BodyBuilder();
         List<KeyVersion> batch = new ArrayList<>();
         int found = 0;
         long seen = 0;
+        Key last = query.range().start();
+        long beforeLast = 0;
         boolean more = false;
         for (KeyVersion version = versions.next(); version != null; version = versions.next()) {
             seen++;
@@ -132,6 +135,8 @@ public final class RangeReader {
                 break;
             }
             found++;
+            last = version.key();
+            beforeLast = seen - 1;
             hold(responseBytes(version));
             batch.add(
                     query.keysOnly() && version.keyValueLength() > IndexPage.MAX_INLINE_BYTES
@@ -143,7 +148,7 @@ public final class RangeReader {
             }
         }
         append(body, batch);
-        long count = more ? source.count(query.range()) : seen;
+        long count = more ? source.countPaged(query.range(), reverse, last, beforeLast) : seen;
         body.bool(MORE, more).varint(COUNT, count);
         return new RangeResult(storeRevision, body.build(), found, count, more);
     }
@@ -165,7 +170,7 @@ public final class RangeReader {
             hold(heldBytes(kept));
             if (query.limit() > 0 && (found.size() - SPARE_ENTRIES) / 2 > query.limit()) {
                 sortAndLimit(found, order);
-                worstKept = found.get(found.size() - 1);
+                worstKept = found.getLast();
             }
         }
         sortAndLimit(found, order);
@@ -201,7 +206,7 @@ public final class RangeReader {
     private void sortAndLimit(List<KeyVersion> found, Comparator<KeyVersion> order) {
         found.sort(order);
         while (query.limit() > 0 && found.size() > query.limit()) {
-            bytes -= heldBytes(found.remove(found.size() - 1));
+            bytes -= heldBytes(found.removeLast());
         }
     }
 

@@ -9,6 +9,7 @@ import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
 import io.metastore.storage.mvcc.internal.cache.ValueLoader;
 import io.metastore.storage.mvcc.internal.count.BlockCopy;
 import io.metastore.storage.mvcc.internal.count.KeyCounts;
+import io.metastore.storage.mvcc.internal.count.PageCounts;
 import io.metastore.storage.mvcc.internal.index.KeyIndex;
 import io.metastore.storage.mvcc.internal.index.VersionIndex;
 import io.metastore.storage.mvcc.internal.record.History;
@@ -194,5 +195,9 @@ public final class ReadTxn {
 
     ClockCache<KeyRange, ChangePlan> plans() {
         return caches.plans();
+    }
+
+    PageCounts pageCounts() {
+        return caches.pageCounts();
     }
 }

@@ -32,6 +32,16 @@ public interface VersionSource {
 
     long count(KeyRange range);
 
+    /**
+     * Like {@link #count}, for a page that a client may continue.
+     *
+     * @param last the page's last key
+     * @param passed the number of live keys that precede it in the direction of the page
+     */
+    default long countPaged(KeyRange range, boolean reverse, Key last, long passed) {
+        return count(range);
+    }
+
     /** Drops the value of a version if it can be loaded again. */
     KeyVersion slim(KeyVersion version);
 

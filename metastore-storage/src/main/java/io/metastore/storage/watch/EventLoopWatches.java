@@ -172,20 +172,19 @@ final class EventLoopWatches implements Runnable {
     }
 
     private void take(Batch batch) {
-        if (batch.isGap()) {
-            offerMatched();
-            skipTo(batch.from());
-            states.skipTo(batch.to(), batch.gap());
+        if (!batch.isGap() && batch.to() <= states.revision()) {
             return;
         }
-        if (batch.to() <= states.revision()) {
-            return;
-        }
-        if (batch.from() > states.revision()) {
+        if (batch.isGap() || batch.from() > states.revision()) {
             offerMatched();
             skipTo(batch.from());
         }
         long revision = states.revision();
+        if (batch.isGap()) {
+            states.skip(batch);
+        } else {
+            states.advance(batch);
+        }
         long last = revision;
         for (WatchEvent event : batch.events()) {
             if (event.revision() > revision) {
@@ -195,13 +194,12 @@ final class EventLoopWatches implements Runnable {
                 last = event.revision();
                 states.forEachWatching(event.change().key(), group -> {
                     matches++;
-                    if (group.match(event)) {
+                    if (batch.serves(group) && group.match(event)) {
                         matchedGroups.add(group);
                     }
                 });
             }
         }
-        states.advance(batch);
     }
 
     /**
@@ -209,7 +207,7 @@ final class EventLoopWatches implements Runnable {
      */
     private void skipTo(long newRevision) {
         assert matchedGroups.isEmpty();
-        states.skipTo(newRevision, List.of(KeyRange.ALL));
+        states.skip(Batch.gap(0, newRevision, List.of(KeyRange.ALL)));
     }
 
     private void offerMatched() {

@@ -1,5 +1,6 @@
 package io.metastore.storage.watch;
 
+import io.metastore.storage.mvcc.KeyRange;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,9 @@ final class Outbox {
 
     /** An empty outbox accepts a block below this size even if the member's limit on queued events is reached. */
     private static final int SMALL_BLOCK_BYTES = 16 << 10;
+
+    /** The most that the event of a deletion adds to its key. */
+    private static final int DELETION_BYTES = 24;
 
     private final int maxBytes;
     private final int maxWatcherBytes;
@@ -53,9 +57,18 @@ final class Outbox {
 
     private boolean fits(long cost, Watcher watcher, EventBlock block) {
         int pending = watcher.pendingBytes();
-        return bytes + cost <= maxBytes
+        return (bytes + cost <= maxBytes
+                        || (pending == 0 && isKeySized(block, watcher.filter().range())))
                 && (pending == 0 || (long) pending + block.bytes() <= maxWatcherBytes)
                 && held.hasCapacity();
+    }
+
+    /**
+     * Such a block takes less memory than its watcher, so each watcher may queue one beyond the stream's limit. Otherwise
+     * a revision that deletes all watched keys of a stream would send most of its watchers through catch-up.
+     */
+    private static boolean isKeySized(EventBlock block, KeyRange watched) {
+        return watched.isSingleKey() && block.bytes() <= watched.start().length() + DELETION_BYTES;
     }
 
     private boolean isLast(EventBlock block) {

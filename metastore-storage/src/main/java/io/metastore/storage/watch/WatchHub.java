@@ -30,6 +30,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchHub implements ChangeListener, AutoCloseable {
     private static final int CLOSE_SECONDS = 5;
+    /**
+     * The heap that each watch adds for the events of a large batch, enough for about six deletions. Sending a watcher
+     * through catch-up takes longer than reading that many changes.
+     */
+    private static final int STORED_BYTES_PER_WATCH = 2 << 10;
 
     private final WatchHistory history;
     private final WatchConfig config;
@@ -106,12 +111,16 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         if (!loops.isEmpty()) {
             publishTimes.add(from + 1, revision, System.nanoTime());
             Batch batch = changes instanceof StoredChanges stored
-                    ? Batch.gap(from, revision, stored.bounds())
+                    ? Batch.ofStored(from, revision, stored, history, maxStoredBytes())
                     : Batch.of(from, revision, changes);
             for (EventLoopWatches loop : loops) {
                 loop.post(batch);
             }
         }
+    }
+
+    private long maxStoredBytes() {
+        return Math.min(history.maxResponseBytes(), (long) STORED_BYTES_PER_WATCH * watchers());
     }
 
     /**

@@ -10,15 +10,21 @@ import java.util.List;
  */
 final class WatcherGroup {
     private final WatchFilter filter;
+    private final boolean singleKey;
     private final ArrayList<Watcher> watchers = new ArrayList<>(1);
     private List<WatchEvent> matched = List.of();
 
     WatcherGroup(WatchFilter filter) {
         this.filter = filter;
+        this.singleKey = filter.range().isSingleKey();
     }
 
     WatchFilter filter() {
         return filter;
+    }
+
+    boolean isSingleKey() {
+        return singleKey;
     }
 
     boolean isEmpty() {
@@ -40,7 +46,7 @@ final class WatcherGroup {
 
     void remove(Watcher watcher) {
         assert watchers.get(watcher.slot()) == watcher;
-        Watcher last = watchers.remove(watchers.size() - 1);
+        Watcher last = watchers.removeLast();
         if (last != watcher) {
             watchers.set(watcher.slot(), last);
             last.setSlot(watcher.slot());

@@ -1,7 +1,6 @@
 package io.metastore.storage.watch;
 
 import io.metastore.storage.mvcc.Key;
-import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.watch.Watcher.State;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -89,25 +88,22 @@ final class WatcherStates {
         index.forEachWatching(key, visitor);
     }
 
-    /** Moves past a batch that has been matched to the synced watchers. */
+    /** Moves past a batch, which the same task matches to the synced watchers. */
     void advance(Batch batch) {
         revision = batch.to();
         recent.add(batch);
     }
 
-    /** Moves past a gap. Watchers outside the changed ranges stay synced. */
-    void skipTo(long newRevision, List<KeyRange> changed) {
+    /** Moves past a gap. Watchers that it serves, and those outside the changed ranges, stay synced. */
+    void skip(Batch gap) {
         recent.clear();
+        long newRevision = gap.to();
         if (newRevision <= revision) {
             return;
         }
         long from = revision + 1;
         revision = newRevision;
-        for (WatcherGroup group : List.copyOf(groups.values())) {
-            if (changed.stream()
-                    .allMatch(range -> range.intersect(group.filter().range()).isEmpty())) {
-                continue;
-            }
+        for (WatcherGroup group : groups.values().stream().filter(gap::bypasses).toList()) {
             for (int slot = group.size() - 1; slot >= 0; slot--) {
                 Watcher watcher = group.watcher(slot);
                 if (watcher.next() <= newRevision && !cancelIfLost(watcher, Math.max(watcher.next(), from))) {

@@ -13,7 +13,8 @@
  * }</pre>
  *
  * <p>{@code WatcherStates} shows why each event arrives exactly once. A revision that is too large for the heap goes
- * through {@code LargeRevisionReader}, {@code LargeRevisionScan}, {@code LargeRevisionSender} instead.
+ * through {@code LargeRevisionReader}, {@code LargeRevisionScan}, {@code LargeRevisionSender} instead. Only
+ * watchers of single keys still receive it live, if they are about as many as its changes ({@code Batch}).
  *
  * <p>A synced watcher receives one response per revision, as in etcd. Catch-up merges whole revisions into responses of
  * up to 1 MiB. A watcher has received all events up to a complete response's header revision, so a client can resume

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
@@ -26,16 +27,17 @@ class LargeRevisionTest {
             IntStream.range(1000, 2000).mapToObj(i -> "k" + i).toList();
 
     private final ManualScheduler turns = new ManualScheduler();
+    private final ManualScheduler lane = new ManualScheduler();
     private StoreHub store;
     private FakeClient client;
 
     @BeforeEach
     void fill() {
-        open(WatchConfig.tiny());
+        open(WatchConfig.tiny(), 20_000);
     }
 
-    private void open(WatchConfig config) {
-        store = new StoreHub(MvccConfig.forHeap(160_000), config, turns.executor());
+    private void open(WatchConfig config, long maxResponseBytes) {
+        store = new StoreHub(MvccConfig.forHeap(8 * maxResponseBytes), config, turns.executor());
         Chunks.limit(store.store, 10_000);
         store.write(KEYS.stream().map(key -> "put " + key + " " + key).collect(Collectors.joining(", ")));
         client = new FakeClient(turns.executor()).connect(store.hub);
@@ -153,12 +155,85 @@ class LargeRevisionTest {
         assertThat(responsesOf(1)).extracting(WatchResponse::getEventsCount).containsExactly(1);
     }
 
+    /** With a stalled client, the responses for the single keys also exceed the stream's limit. */
+    @ParameterizedTest(name = "stalled {0}, previous values {1}")
+    @CsvSource({"false, false", "true, false", "false, true"})
+    void watchersOfEachKeyNeedNoCatchUp(boolean stalled, boolean previous) {
+        watchEachKey(1 << 20, previous);
+        watch(5000, "k15", "k16", false);
+        client.reads(stalled ? 0 : Long.MAX_VALUE);
+
+        deleteAllAndPutWithoutCatchUp();
+
+        assertThat(store.hub.slowWatchers()).isEqualTo(stalled ? 2 : 1); // a stalled stream rejects the later put
+        assertEachKeyWasDeletedOnce(previous);
+        assertThat(responsesOf(5000)).extracting(WatchResponse::getEventsCount).containsExactly(100, 1);
+    }
+
+    /** The deletions take 314,000 bytes, and their previous values 20,000 more. */
+    @ParameterizedTest(name = "{0} bytes, previous values {1}")
+    @CsvSource({"200000, false, 1000", "310000, false, 1000", "320000, false, 0", "320000, true, 1000"})
+    void watchersOfEachKeyCatchUpIfTheirEventsExceedTheMemory(long maxBytes, boolean previous, int catchingUp) {
+        watchEachKey(maxBytes, previous);
+
+        deleteAllAndPutWithoutCatchUp();
+
+        assertThat(store.hub.slowWatchers()).isEqualTo(catchingUp);
+        assertEachKeyWasDeletedOnce(previous);
+    }
+
+    @Test
+    void watcherOfOneKeyGetsAllItsChangesOfARevisionTogether() {
+        watchEachKey(1 << 20, false);
+
+        store.write(KEYS.stream().map(key -> "del " + key).collect(Collectors.joining(", ", "put k1999 last, ", "")));
+        lane.runAll();
+
+        assertThat(responsesOf(1000)).extracting(WatchResponse::getEventsCount).containsExactly(2);
+    }
+
+    /** The stream gets an event loop of its own, so that a test can run it without catch-up. */
+    private void watchEachKey(long maxBytes, boolean previous) {
+        close();
+        int maxStreamBytes = previous ? 1 << 20 : 4 << 10;
+        open(new WatchConfig(2000, 1 << 10, maxStreamBytes, 1 << 20, 8 << 10, 1 << 20, 1 << 10), maxBytes);
+        client = new FakeClient(lane.executor()).connect(store.hub);
+        for (int i = 0; i < KEYS.size(); i++) {
+            client.create(WatchCreateRequest.newBuilder()
+                    .setWatchId(i + 1)
+                    .setKey(ByteString.copyFromUtf8(KEYS.get(i)))
+                    .setPrevKv(previous));
+        }
+    }
+
+    private void deleteAllAndPutWithoutCatchUp() {
+        store.write(KEYS.stream().map(key -> "del " + key).collect(Collectors.joining(", ")));
+        lane.runAll();
+        store.write("put k1500 again");
+        lane.runAll();
+    }
+
+    private void assertEachKeyWasDeletedOnce(boolean previous) {
+        client.reads(Long.MAX_VALUE);
+        Random random = new Random(1);
+        while (lane.runOne(random) || turns.runOne(random)) {}
+        for (int i = 0; i < KEYS.size(); i++) {
+            String key = KEYS.get(i);
+            assertThat(client.eventsOf(i + 1))
+                    .map(event -> event.getKv().getModRevision() + " "
+                            + event.getPrevKv().getValue().toStringUtf8())
+                    .containsExactlyElementsOf(
+                            List.of("3 " + (previous ? key : ""), "4 ").subList(0, key.equals("k1500") ? 2 : 1));
+        }
+        assertThat(store.hub.slowWatchers()).isZero();
+    }
+
     /** Neighbouring watchers share a read, also when the client pauses in the middle of it. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
     void eachOfManySmallWatchesGetsItsOwnEventsOnce(long seed) {
         close();
-        open(new WatchConfig(1000, 1 << 10, 4 << 10, 64 << 10, 8 << 10, 4 << 10, 1 << 10));
+        open(new WatchConfig(1000, 1 << 10, 4 << 10, 64 << 10, 8 << 10, 4 << 10, 1 << 10), 20_000);
         Random random = new Random(seed);
         Map<Long, List<String>> expected = new HashMap<>();
         for (long id = 1; id <= 300; id++) {

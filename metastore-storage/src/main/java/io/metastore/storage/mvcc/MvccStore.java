@@ -198,22 +198,6 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * Visits the changes with {@code fromRevision <= main <= toRevision} in order, at most {@code
-     * maxRevisions} whole revisions of them, and fewer if they are large. Returns the revision to
-     * continue from: {@code toRevision + 1} when all were visited.
-     */
-    public long changes(long fromRevision, long toRevision, int maxRevisions, Consumer<Change> visitor)
-            throws CompactedException {
-        List<Change> found = new ArrayList<>();
-        long next = ReadTxn.run(state, txn -> {
-            found.clear();
-            return ChangeReader.wholeRevisions(txn, fromRevision, toRevision, maxRevisions, found);
-        });
-        found.forEach(visitor);
-        return Math.max(next, fromRevision);
-    }
-
-    /**
      * Visits the next changes in {@code [from, to)} in bounded memory: whole revisions up to about {@code maxBytes}, or
      * a part of the first revision if that alone is larger.
      *
@@ -229,10 +213,10 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * Visits the next changes of one key range, in whole revisions, if they can be found faster than by {@link #changes}.
+     * Visits the next changes of one key range, in whole revisions, if they can be found faster than by {@link #changesBetween}.
      *
-     * @param sharers the number of ranges that could share one call of {@link #changes} instead; at least 1
-     * @return the revision to continue from; {@code fromRevision} if the caller must use {@link #changes}
+     * @param sharers the number of ranges that could share one call of {@link #changesBetween} instead; at least 1
+     * @return the revision to continue from; {@code fromRevision} if the caller must use {@link #changesBetween}
      */
     public long changesIn(KeyRange range, long fromRevision, int sharers, Consumer<Change> visitor) {
         List<Change> found = new ArrayList<>();

@@ -31,12 +31,6 @@ record StoreHistory(MvccStore store) implements WatchHistory {
     }
 
     @Override
-    public long changes(long fromRevision, long toRevision, int maxRevisions, Consumer<Change> visitor)
-            throws CompactedException {
-        return store.changes(fromRevision, toRevision, maxRevisions, visitor);
-    }
-
-    @Override
     public byte @Nullable [] keyValueBefore(Change change) {
         return store.keyValueBefore(change);
     }

@@ -153,7 +153,7 @@ class ConcurrencyTest {
                 assertThat(StoreFixture.parse(hot).getKvs(0).getModRevision()).isLessThanOrEqualTo(hot.revision());
             }
             long[] expected = {Math.max(2, revision)};
-            store.changes(expected[0], current, 20, change -> {
+            StoreFixture.changes(store, expected[0], current, 20, change -> {
                 assertThat(change.revision().main()).isBetween(expected[0], expected[0] + 1);
                 expected[0] = change.revision().main();
             });

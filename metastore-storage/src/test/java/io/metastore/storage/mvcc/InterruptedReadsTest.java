@@ -195,7 +195,7 @@ class InterruptedReadsTest {
             long past = recentRevision();
             NavigableMap<String, String> known = new TreeMap<>(states.get((int) past));
             try {
-                store.mvcc.changes(past + 1, now, Integer.MAX_VALUE, change -> {
+                StoreFixture.changes(store.mvcc, past + 1, now, Integer.MAX_VALUE, change -> {
                     KeyValue kv = StoreFixture.parse(change.keyValue());
                     if (change.tombstone()) {
                         known.remove(kv.getKey().toStringUtf8());

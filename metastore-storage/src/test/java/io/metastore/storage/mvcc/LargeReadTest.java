@@ -131,10 +131,11 @@ class LargeReadTest {
         }
         List<Change> changes = new ArrayList<>();
 
-        long next = store.mvcc.changes(first, Long.MAX_VALUE, 1000, changes::add);
+        Revision next = store.mvcc.changesBetween(
+                new Revision(first, 0), new Revision(first + 12, 0), 1000, 8 * MIB, (change, _) -> changes.add(change));
 
         assertThat(changes).hasSize(8);
-        assertThat(next).isEqualTo(first + 8);
+        assertThat(next).isEqualTo(new Revision(first + 8, 0));
     }
 
     @Test

@@ -316,7 +316,7 @@ class ModelTest {
                 long next = from;
                 while (next <= model.revision()) {
                     long last = next;
-                    next = store.mvcc.changes(next, model.revision(), step, found::add);
+                    next = StoreFixture.changes(store.mvcc, next, model.revision(), step, found::add);
                     assertThat(next).isGreaterThan(last);
                 }
                 assertThat(from).isGreaterThanOrEqualTo(model.compacted());

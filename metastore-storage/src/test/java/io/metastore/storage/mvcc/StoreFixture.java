@@ -92,8 +92,20 @@ final class StoreFixture {
 
     List<Change> changes(long from, long to) throws CompactedException {
         List<Change> changes = new ArrayList<>();
-        mvcc.changes(from, to, Integer.MAX_VALUE, changes::add);
+        changes(mvcc, from, Math.min(to, Long.MAX_VALUE - 1), Integer.MAX_VALUE, changes::add);
         return changes;
+    }
+
+    /** Visits whole revisions from one to another, both inclusive, and returns the revision to continue from. */
+    static long changes(MvccStore store, long from, long to, int maxRevisions, Consumer<Change> visitor)
+            throws CompactedException {
+        return store.changesBetween(
+                        new Revision(from, 0),
+                        new Revision(to + 1, 0),
+                        maxRevisions,
+                        Long.MAX_VALUE,
+                        (change, _) -> visitor.accept(change))
+                .main();
     }
 
     static RangeResponse parse(RangeResult result) {

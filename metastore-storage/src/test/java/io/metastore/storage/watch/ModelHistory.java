@@ -5,6 +5,8 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
 import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.mvcc.RevisionGaps;
 import java.util.ArrayList;
@@ -14,6 +16,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 
 /** A naive history that keeps all changes in memory. */
 final class ModelHistory implements WatchHistory {
@@ -115,17 +118,32 @@ final class ModelHistory implements WatchHistory {
     }
 
     @Override
-    public long changes(long fromRevision, long toRevision, int maxRevisions, Consumer<Change> visitor)
+    public long changesIn(KeyRange range, long fromRevision, int sharers, Consumer<Change> visitor) {
+        return fromRevision;
+    }
+
+    /** Reads revisions whole, whatever their size. */
+    @Override
+    public Revision changesBetween(
+            Revision from, Revision to, int maxRevisions, long maxBytes, ObjIntConsumer<Change> visitor)
             throws CompactedException {
         readings++;
-        if (fromRevision < compacted) {
+        if (from.main() < compacted) {
             throw new CompactedException(compacted);
         }
-        long end = Math.min(toRevision, fromRevision + maxRevisions - 1);
-        if (fromRevision <= end) {
-            revisions.subMap(fromRevision, true, end, true).values().forEach(revision -> revision.forEach(visitor));
+        long end = Math.min(to.main(), from.main() + maxRevisions);
+        if (from.main() < end) {
+            revisions
+                    .subMap(from.main(), end)
+                    .values()
+                    .forEach(all -> all.forEach(change -> visitor.accept(change, 0)));
         }
-        return end + 1;
+        return new Revision(end, 0);
+    }
+
+    @Override
+    public long maxResponseBytes() {
+        return ResponseBody.MAX_BYTES;
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangeQuery;
+import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
@@ -256,13 +257,12 @@ class SeedTest {
 
     private static List<String> eventsOf(MvccStore store, long from) throws Exception {
         List<String> events = new ArrayList<>();
-        for (long next = Math.max(1, from); next <= store.currentRevision(); ) {
-            next = store.changes(
-                    next,
-                    store.currentRevision(),
-                    1000,
-                    change -> events.add(change.revision() + " " + change.key() + " " + change.tombstone()));
-        }
+        store.changesBetween(
+                new Revision(Math.max(1, from), 0),
+                new Revision(store.currentRevision() + 1, 0),
+                Integer.MAX_VALUE,
+                Long.MAX_VALUE,
+                (change, _) -> events.add(change.revision() + " " + change.key() + " " + change.tombstone()));
         return events;
     }
 

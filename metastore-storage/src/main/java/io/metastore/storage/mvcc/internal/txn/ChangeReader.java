@@ -9,9 +9,6 @@ import java.util.List;
 
 /** Reads the changes of all keys from history, in revision order. */
 public final class ChangeReader {
-    /** Includes the previous values, which watchers may request. */
-    private static final int MAX_CHANGES_BYTES = 8 << 20;
-
     /** The heap for a change, in addition to its key and value. */
     private static final int CHANGE_BYTES = 200;
 
@@ -26,7 +23,9 @@ public final class ChangeReader {
     /** Reads whole revisions up to about {@code maxBytes}, or a part of the first one if that alone is larger. */
     public static Page page(ReadTxn txn, Revision from, Revision to, int maxRevisions, long maxBytes)
             throws CompactedException {
-        requireHistory(txn, from.main());
+        if (!txn.dependOn(from.main())) {
+            throw new CompactedException(txn.compactedRevision());
+        }
         Revision end = to.main() > txn.revision() ? new Revision(txn.revision() + 1, 0) : to;
         if (from.compareTo(end) >= 0) {
             return new Page(List.of(), from);
@@ -54,36 +53,5 @@ public final class ChangeReader {
             }
         }
         return new Page(found, end);
-    }
-
-    /** Adds whole revisions of any size to {@code found}, and returns the revision to continue from. */
-    public static long wholeRevisions(ReadTxn txn, long from, long to, int maxRevisions, List<Change> found)
-            throws CompactedException {
-        requireHistory(txn, from);
-        long last = Math.min(to, txn.revision());
-        try (HistoryCursor cursor = txn.history().walk(Math.max(0, from), 0, Math.max(0, last))) {
-            long main = 0;
-            int revisions = 0;
-            long bytes = 0;
-            while (cursor.next()) {
-                if (cursor.main() != main) {
-                    if (revisions == maxRevisions || bytes > MAX_CHANGES_BYTES) {
-                        return cursor.main();
-                    }
-                    main = cursor.main();
-                    revisions++;
-                }
-                Change change = cursor.change();
-                bytes += change.keyValue().length + cursor.replacedBytes();
-                found.add(change);
-            }
-        }
-        return last + 1;
-    }
-
-    private static void requireHistory(ReadTxn txn, long from) throws CompactedException {
-        if (!txn.dependOn(from)) {
-            throw new CompactedException(txn.compactedRevision());
-        }
     }
 }

@@ -57,7 +57,7 @@ public record EngineConfig(
 
     /** Splits a budget: half for writes, at most 256 MiB; the rest for reads. */
     public static EngineConfig ofNativeBytes(long nativeBytes) {
-        long writeBuffers = Math.min(Math.max(nativeBytes / 2, MEBIBYTE), 256 * MEBIBYTE);
+        long writeBuffers = Math.clamp(nativeBytes / 2, MEBIBYTE, 256 * MEBIBYTE);
         return new EngineConfig(nativeBytes, writeBuffers, BLOB_BYTES, 2);
     }
 }

@@ -33,6 +33,6 @@ final class OpenFileLimit {
     static int parse(String limits) {
         Matcher matcher = SOFT_LIMIT.matcher(limits);
         long descriptors = matcher.find() ? Long.parseLong(matcher.group(1)) : ASSUMED_LIMIT;
-        return (int) Math.max(MIN, Math.min(MAX, descriptors / SHARE));
+        return Math.clamp(descriptors / SHARE, MIN, MAX);
     }
 }

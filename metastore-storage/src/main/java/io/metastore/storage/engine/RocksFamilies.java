@@ -160,7 +160,7 @@ final class RocksFamilies {
     }
 
     private static long memtableBytes(EngineConfig config) {
-        return Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3));
+        return Math.clamp(config.writeBufferBytes() / 3, MEBIBYTE / 4, 64 * MEBIBYTE);
     }
 
     /**
@@ -168,7 +168,7 @@ final class RocksFamilies {
      * few flushes, and stall writes.
      */
     static long fileBytes(EngineConfig config) {
-        return Math.max(MIN_FILE_BYTES, Math.min(64 * MEBIBYTE, memtableBytes(config) * 9 / 4));
+        return Math.clamp(memtableBytes(config) * 9 / 4, MIN_FILE_BYTES, 64 * MEBIBYTE);
     }
 
     private ColumnFamilyOptions familyOptions(ColumnFamilyOptions options, BlockBasedTableConfig table) {

@@ -35,7 +35,7 @@ final class AttachedKeys implements Iterator<Key> {
         while (!page.hasNext() && morePages) {
             List<Key> stored = pages.after(lastStored);
             morePages = LeaseKeys.isFull(stored);
-            lastStored = morePages ? stored.get(stored.size() - 1) : null;
+            lastStored = morePages ? stored.getLast() : null;
             Map<Key, Boolean> due = lastStored == null ? changes : changes.headMap(lastStored, true);
             page = due.isEmpty() ? stored.iterator() : merge(stored, due);
             due.clear();

@@ -71,7 +71,7 @@ final class PrefixTally {
         while (open.size() > 1) {
             close();
         }
-        Prefix total = measured(open.get(0), 0);
+        Prefix total = measured(open.getFirst(), 0);
         List<Prefix> prefixes = new ArrayList<>(largest);
         prefixes.sort(Comparator.comparing(Prefix::name));
         return new PrefixReport(revision, total, prefixes, missing, readKeys);
@@ -95,7 +95,7 @@ final class PrefixTally {
         for (int level = common; level < levels; level++) {
             open.add(new Node(Arrays.copyOf(key, ends[level])));
         }
-        return open.get(open.size() - 1);
+        return open.getLast();
     }
 
     private void close() {

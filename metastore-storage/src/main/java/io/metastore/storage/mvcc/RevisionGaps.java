@@ -66,7 +66,7 @@ public record RevisionGaps(List<Gap> gaps) {
 
     /** The revision that follows the newest gap, or 0. */
     public long end() {
-        return gaps.isEmpty() ? 0 : gaps.get(gaps.size() - 1).next;
+        return gaps.isEmpty() ? 0 : gaps.getLast().next;
     }
 
     public boolean contains(long revision) {
@@ -118,7 +118,7 @@ public record RevisionGaps(List<Gap> gaps) {
     private long ordinal(long revision) {
         long skipped = 0;
         for (Gap gap : gaps) {
-            skipped += Math.max(0, Math.min(revision - gap.after, gap.size()));
+            skipped += Math.clamp(revision - gap.after, 0, gap.size());
         }
         return revision - skipped;
     }

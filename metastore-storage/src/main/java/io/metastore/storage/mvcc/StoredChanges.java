@@ -49,7 +49,7 @@ public final class StoredChanges extends AbstractList<Change> {
             readPage(0, firstRevision, 0);
         }
         while (index >= pageStart + page.size()) {
-            Revision last = page.get(page.size() - 1).revision();
+            Revision last = page.getLast().revision();
             readPage(pageStart + page.size(), last.main(), last.sub() + 1);
         }
         return page.get(index - pageStart);

@@ -573,8 +573,8 @@ public final class WriteTxn implements ReadView {
                 : new AscendingReader(
                         store.engine(),
                         Bucket.KV,
-                        keys.get(0).bytes(),
-                        keys.get(keys.size() - 1).bytes())) {
+                        keys.getFirst().bytes(),
+                        keys.getLast().bytes())) {
             for (Key key : keys) {
                 PendingKeys.Entry changed = pending.isEmpty() ? null : pending.newest(key);
                 if (changed != null) {

@@ -309,6 +309,6 @@ final class CatchUp {
         for (WatchEvent event : events) {
             bytes += event.weight();
         }
-        sliceRevisions = (int) Math.max(1, Math.min(MAX_SLICE_REVISIONS, SLICE_BYTES * revisions / bytes));
+        sliceRevisions = Math.clamp(SLICE_BYTES * revisions / bytes, 1, MAX_SLICE_REVISIONS);
     }
 }

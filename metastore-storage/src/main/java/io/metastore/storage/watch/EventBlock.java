@@ -126,8 +126,8 @@ final class EventBlock {
         for (byte[] event : encoded) {
             bytes += event.length;
         }
-        long first = events.get(0).revision();
-        long last = events.get(events.size() - 1).revision();
+        long first = events.getFirst().revision();
+        long last = events.getLast().revision();
         if (live && first != last) {
             long[] revisions = new long[encoded.length];
             Arrays.setAll(revisions, i -> events.get(i).revision());

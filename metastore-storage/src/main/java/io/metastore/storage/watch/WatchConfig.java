@@ -26,13 +26,7 @@ public record WatchConfig(
     /** The limits of a member with a heap of this size. */
     public static WatchConfig forHeap(long heapBytes) {
         return new WatchConfig(
-                100_000,
-                MIB,
-                4 * MIB,
-                Math.max(16L * MIB, Math.min(256L * MIB, heapBytes / 8)),
-                MIB,
-                16 * MIB,
-                2 * MIB);
+                100_000, MIB, 4 * MIB, Math.clamp(heapBytes / 8, 16L * MIB, 256L * MIB), MIB, 16 * MIB, 2 * MIB);
     }
 
     /** Small bounds, so that tests reach them. */

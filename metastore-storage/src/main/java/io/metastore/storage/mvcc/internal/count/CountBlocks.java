@@ -46,7 +46,7 @@ final class CountBlocks {
         }
 
         Key start() {
-            return blocks.get(0).start;
+            return blocks.getFirst().start;
         }
     }
 
@@ -159,8 +159,7 @@ final class CountBlocks {
         if (c == 0) {
             return null;
         }
-        List<Block> previous = chunks.get(c - 1).blocks;
-        return previous.get(previous.size() - 1);
+        return chunks.get(c - 1).blocks.getLast();
     }
 
     /** Least start of a block at or above {@code key}, null if none. */
@@ -248,7 +247,7 @@ final class CountBlocks {
         if (b < chunks.get(c).blocks.size()) {
             return chunks.get(c).blocks.get(b);
         }
-        return c + 1 < chunks.size() ? chunks.get(c + 1).blocks.get(0) : null;
+        return c + 1 < chunks.size() ? chunks.get(c + 1).blocks.getFirst() : null;
     }
 
     private int chunkOf(Key key) {

@@ -77,9 +77,7 @@ public final class KeyIndex {
         this.keys = keys;
         this.history = history;
         this.maxBytes = maxBytes;
-        this.pageKeys = maxBytes == 0
-                ? MAX_PAGE_KEYS
-                : (int) Math.max(2, Math.min(MAX_PAGE_KEYS, maxBytes / BUDGET_PER_PAGE_KEY));
+        this.pageKeys = maxBytes == 0 ? MAX_PAGE_KEYS : Math.clamp(maxBytes / BUDGET_PER_PAGE_KEY, 2, MAX_PAGE_KEYS);
     }
 
     /**

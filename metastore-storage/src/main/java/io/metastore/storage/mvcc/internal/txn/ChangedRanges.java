@@ -23,7 +23,7 @@ public final class ChangedRanges {
     }
 
     void add(Key key, long main) {
-        KeyRange last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
+        KeyRange last = ranges.isEmpty() ? null : ranges.getLast();
         if (last == null || (main != revision && bytes < MAX_BYTES)) {
             revision = main;
             bytes += last == null

@@ -144,15 +144,12 @@ final class Staging {
 
     /** @param run ascending rows of one bucket, such as the keys of a lease */
     private void addUndoFields(List<TrackedBatch.Row> run, List<byte @Nullable []> fields) {
-        Bucket bucket = run.get(0).bucket();
+        Bucket bucket = run.getFirst().bucket();
         byte[] name = bucket.name().getBytes(StandardCharsets.US_ASCII);
         try (AscendingReader stored = run.size() < AscendingReader.MIN_KEYS
                 ? null
                 : new AscendingReader(
-                        engine,
-                        bucket,
-                        run.get(0).key(),
-                        run.get(run.size() - 1).key())) {
+                        engine, bucket, run.getFirst().key(), run.getLast().key())) {
             for (TrackedBatch.Row row : run) {
                 byte[] value = stored == null ? null : stored.tryGet(row.key());
                 fields.add(name);

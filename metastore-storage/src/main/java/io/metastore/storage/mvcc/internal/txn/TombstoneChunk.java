@@ -58,9 +58,9 @@ public final class TombstoneChunk {
     /** Writes the batch without publishing it. The chunk must not be empty. */
     public void stage(ChangedRanges changed) {
         store.stageTombstones(batch, tombstones);
-        KeyVersion first = tombstones.get(0);
+        KeyVersion first = tombstones.getFirst();
         changed.add(first.key(), first.modRevision());
-        changed.add(tombstones.get(tombstones.size() - 1).key(), first.modRevision());
+        changed.add(tombstones.getLast().key(), first.modRevision());
     }
 
     public void clear() {

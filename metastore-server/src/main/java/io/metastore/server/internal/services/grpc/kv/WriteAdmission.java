@@ -234,17 +234,14 @@ public final class WriteAdmission {
         @Override
         public void applied(Outcome outcome) {
             copies.release(copiedBytes);
-            if (outcome instanceof Outcome.Applied applied) {
-                responder.respond(applied, answer);
-            } else if (outcome instanceof Outcome.Rejected rejected) {
-                AuthState outdated = identifiedBy;
-                if (rejected.error() == EtcdError.AUTH_OLD_REVISION && outdated != null && isWaiting()) {
+            AuthState outdated = identifiedBy;
+            switch (outcome) {
+                case Outcome.Applied applied -> responder.respond(applied, answer);
+                case Outcome.Rejected(EtcdError error)
+                when error == EtcdError.AUTH_OLD_REVISION && outdated != null && isWaiting() ->
                     runAfter(access.afterPendingChanges(), answer, () -> repeatAfterAuthChange(outdated));
-                } else {
-                    answer.fail(new EtcdException(rejected.error()));
-                }
-            } else if (outcome instanceof Outcome.Unanswered) {
-                answer.loseResponse();
+                case Outcome.Rejected(EtcdError error) -> answer.fail(new EtcdException(error));
+                case Outcome.Unanswered _ -> answer.loseResponse();
             }
         }
 

@@ -167,7 +167,11 @@ class LargeRevisionTest {
 
         assertThat(store.hub.slowWatchers()).isEqualTo(stalled ? 2 : 1); // a stalled stream rejects the later put
         assertEachKeyWasDeletedOnce(previous);
-        assertThat(responsesOf(5000)).extracting(WatchResponse::getEventsCount).containsExactly(100, 1);
+        assertThat(client.eventsOf(5000))
+                .map(event -> event.getKv().getKey().toStringUtf8())
+                .hasSize(101)
+                .containsSequence(KEYS.subList(500, 600))
+                .endsWith("k1500");
     }
 
     /** The deletions take 314,000 bytes, and their previous values 20,000 more. */

@@ -86,6 +86,7 @@ test("a restricted user sees and watches only permitted keys", async (t) => {
   await expectText(page, "updated");
   await fill(page, "Key", "/vault/secret");
   await click(page, "Start");
+  await submit(page, "Replace");
   await expectText(page, "permission denied");
   await page.getByRole("link", { name: "Traffic" }).click();
   await expectText(page, "require the root role");
@@ -159,7 +160,7 @@ test("a logout ends the token of every tab, and hides a draft until its user ret
   await click(second, "Edit");
   await fill(second, "Value", "unsaved");
   await click(first, "Log out");
-  await expectText(second, "Log in to MetaStore");
+  for (const page of [first, second]) await expectText(page, "Log in to MetaStore");
   await expectNoText(second, "/team/a/config");
   assert.equal(await second.locator("textarea").count(), 0);
   await assert.rejects(member.call("kv/range", { key: base64("/team/readme") }, token), /invalid auth token/);

@@ -104,10 +104,15 @@ test("enabling auth keeps a draft, and a logout ends a duplicated tab's token on
   await fill(page, "Value", "before auth");
   await member.call("auth/user/add", { name: "root", password: "secret" });
   await member.call("auth/user/grant", { user: "root", role: "root" });
+  // The save is under way first, because the page notices by itself that auth is enabled.
+  const save = Promise.withResolvers();
+  await page.route("**/v3/kv/txn", save.resolve, { times: 1 });
+  await click(page, "Save");
+  const heldSave = await save.promise;
   await member.call("auth/enable");
   const admin = (await member.call("auth/authenticate", { name: "root", password: "secret" })).token;
   t.after(() => member.call("auth/disable", {}, admin));
-  await click(page, "Save");
+  await heldSave.continue();
   await logIn(page, "root", "secret");
   await expectText(page, "the change was not applied");
   await submit(page, "Save");

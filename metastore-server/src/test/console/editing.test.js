@@ -88,7 +88,8 @@ test("a conflict after a lost response does not deny the earlier attempt", async
 });
 
 test("nginx with the manual's configuration carries a watch and a large value, and its 504 is no refusal", async (t) => {
-  const proxy = await startNginx(t, member);
+  const proxy = await startNginx(member, { timeout: "3s" });
+  t.after(proxy.stop);
   const watching = await open(t, proxy, "watch?key=proxied");
   await expectText(watching, "Live");
   const page = await edit(t, "proxied", "late", proxy);

@@ -303,7 +303,7 @@ test("a lock lists its holder first, also among more than a page of waiters", as
   for (const name of names) await member.put(`/mutex/${name}`, "", parseInt(name, 16));
   await member.put("/mutex/about", "");
   const page = await openKey(t, `/mutex/${names[0]}`);
-  await expectText(page.getByRole("treeitem", { selected: true }), "Oldest");
+  await expectText(page.getByRole("treeitem", { selected: true }), "Holder");
   assert.deepEqual(await namesInTree(page, 3), [...names, "about"]);
   await screenshot(page, "lock");
 });
@@ -359,10 +359,12 @@ test("a bad parameter in the URL leaves the form to correct it", async (t) => {
     ["keys?prefix=\\q", "Invalid escape", "Prefix", "List", "sum/"],
     ["keys?key=\\q", "Invalid escape", "Prefix", "List", "sum/"],
   ]) {
-    const page = await open(t, member, hash);
-    await expectText(page.getByRole("alert"), error);
-    await fill(page, label, label === "Prefix" ? "/s" : "");
-    await click(page, action);
-    await expectText(page, result);
+    await t.test(hash, async (t) => {
+      const page = await open(t, member, hash);
+      await expectText(page.getByRole("alert"), error);
+      await fill(page, label, label === "Prefix" ? "/s" : "");
+      await click(page, action);
+      await expectText(page, result);
+    });
   }
 });

@@ -17,13 +17,24 @@ function findOnPath(...names) {
  * `emulation.setMediaFeaturesOverride`, which Firefox ESR 153 rejects.
  */
 export const launchFirefox = () =>
-  firefox.launch({ channel: "moz-firefox", executablePath: findOnPath("firefox-esr", "firefox"), headless: true });
+  firefox.launch({
+    channel: "moz-firefox",
+    executablePath: findOnPath("firefox-esr", "firefox"),
+    headless: true,
+    // All tabs share one process, because starting one takes longer than most tests.
+    firefoxUserPrefs: {
+      "fission.webContentIsolationStrategy": 0,
+      "dom.ipc.processCount": 1,
+      "dom.ipc.processPrelaunch.enabled": false,
+    },
+  });
 
 export const browser = await chromium.launch({
   executablePath: findOnPath("chromium"),
   headless: true,
   chromiumSandbox: process.getuid?.() !== 0,
   args: [
+    "--process-per-site",
     "--disable-gpu",
     "--disable-quic",
     "--no-first-run",
@@ -37,33 +48,77 @@ after(() => browser.close());
 const LAPTOP = { width: 1366, height: 650 };
 const PHONE = { width: 375, height: 700 };
 
-let window;
+/** A page that makes no requests, and has no state until a watch starts. */
+const IDLE_HASH = "watch";
 
-/** Opens the console in a new tab, which has no token. A script error or a policy violation fails the test. */
-export async function open(t, member, hash = "") {
-  window ??= await newWindow(browser, member.tlsOptions);
-  return openIn(window, t, member, hash);
+/** Loading the console takes more CPU time than most tests. So a tab serves one test after another. */
+class Tab {
+  #problems = [];
+  /** The member whose console is loaded and has no state, if there is one. */
+  #loadedUrl;
+
+  constructor(page) {
+    this.page = page;
+    page.on("pageerror", (error) => this.#problems.push(error.stack));
+    page.on("console", (line) => /Content Security Policy/.test(line.text()) && this.#problems.push(line.text()));
+    page.on("request", (request) => /v3\/(watch|auth)/.test(request.url()) && (this.#loadedUrl = undefined));
+  }
+
+  async #isReusable(url) {
+    if (this.#loadedUrl !== url || !this.page.url().startsWith(`${url}/console/`)) return false;
+    return this.page.evaluate("!!document.querySelector('nav') && !document.querySelector('dialog')");
+  }
+
+  #follow(hash) {
+    return this.page.evaluate((hash) => {
+      if (globalThis.location.hash === hash) return undefined;
+      globalThis.location.hash = hash;
+      return new Promise((resolve) => globalThis.addEventListener("hashchange", () => resolve(), { once: true }));
+    }, `#${hash}`);
+  }
+
+  async open(url, hash) {
+    await this.page.bringToFront();
+    if (await this.#isReusable(url)) return this.#follow(hash);
+    this.#loadedUrl = url;
+    await this.page.goto(`${url}/console#${hash}`);
+  }
+
+  async reset(url) {
+    const { page } = this;
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+    if (page.viewportSize().width !== LAPTOP.width) await page.setViewportSize(LAPTOP);
+    if (await this.#isReusable(url)) {
+      await this.#follow(IDLE_HASH);
+    } else {
+      if (page.url().startsWith(url)) await page.evaluate("sessionStorage.clear()");
+      await page.goto("about:blank"); // This lets the page release its stream slot.
+    }
+    assert.deepEqual(this.#problems.splice(0), []);
+  }
 }
 
+/**
+ * Returns a function that opens the console in a tab, which has no token, dialog or watch.
+ * A script error or a policy violation fails the test.
+ */
 export async function newWindow(browser, options) {
-  const window = await browser.newContext({ viewport: LAPTOP, ...options });
-  await window.newPage(); // Keeps the window open between tests; creating one is slow.
-  return window;
+  const context = await browser.newContext({ viewport: LAPTOP, ...options });
+  const idle = [];
+  return async (t, { url }, hash = "") => {
+    const tab = idle.pop() ?? new Tab(await context.newPage());
+    t.after(() => tab.reset(url).then(() => idle.push(tab)));
+    await tab.open(url, hash);
+    return tab.page;
+  };
 }
 
-/** Like {@link open}, in a window of any browser. */
-export async function openIn(window, t, member, hash = "") {
-  const page = await window.newPage();
-  const problems = [];
-  page.on("pageerror", (error) => problems.push(error.stack));
-  page.on("console", (message) => /Content Security Policy/.test(message.text()) && problems.push(message.text()));
-  t.after(async () => {
-    await page.goto("about:blank"); // Unlike closing, this lets the page release its stream slot.
-    await page.close();
-    assert.deepEqual(problems, []);
-  });
-  await page.goto(`${member.url}/console#${hash}`);
-  return page;
+let openInChromium;
+
+/** Opens the console in Chromium. See {@link newWindow}. */
+export async function open(t, member, hash) {
+  openInChromium ??= newWindow(browser, member.tlsOptions);
+  return (await openInChromium)(t, member, hash);
 }
 
 export const click = (scope, name) => scope.getByRole("button", { name, exact: true }).click();

@@ -14,8 +14,8 @@ function tlsDirectives(directory) {
   return "ssl_certificate nginx.crt; ssl_certificate_key nginx.key; proxy_set_header Host $http_host;";
 }
 
-/** Runs nginx with the manual's configuration until the test ends. Its timeout is short, so that a test can reach it. */
-export async function startNginx(t, member, { tls = false } = {}) {
+/** Runs nginx with the manual's configuration. */
+export async function startNginx(member, { tls = false, timeout = "60s" } = {}) {
   const port = await freePort();
   const location = /```nginx\n(.*?)```/s.exec(readFileSync(MANUAL, "utf8"))[1];
   const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path nginx-${name};`);
@@ -23,7 +23,7 @@ export async function startNginx(t, member, { tls = false } = {}) {
     join(member.directory, "nginx.conf"),
     `daemon off; master_process off; pid nginx.pid; events {}
      http {
-       access_log off; proxy_read_timeout 3s; ${paths.join(" ")}
+       access_log off; proxy_read_timeout ${timeout}; ${paths.join(" ")}
        server {
          listen 127.0.0.1:${port}${tls ? ` ssl; ${tlsDirectives(member.directory)}` : ";"}
          ${location.replace("http://127.0.0.1:2379", member.url)}
@@ -33,7 +33,10 @@ export async function startNginx(t, member, { tls = false } = {}) {
   const env = { PATH: `${process.env.PATH}:/usr/sbin` };
   const nginx = spawn("nginx", ["-p", member.directory, "-c", "nginx.conf", "-e", "nginx.log"], { env });
   const exited = once(nginx, "exit");
-  t.after(() => nginx.kill("SIGKILL") && exited);
-  await eventually(() => once(connect(port, "127.0.0.1").end(), "connect"));
-  return { url: tls ? `https://console.localhost:${port}` : `http://127.0.0.1:${port}` };
+  const stop = () => nginx.kill("SIGKILL") && exited;
+  await eventually(() => once(connect(port, "127.0.0.1").end(), "connect")).catch((error) => {
+    stop();
+    throw error;
+  });
+  return { url: tls ? `https://console.localhost:${port}` : `http://127.0.0.1:${port}`, stop };
 }

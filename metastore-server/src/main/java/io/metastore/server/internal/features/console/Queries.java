@@ -35,7 +35,13 @@ final class Queries {
             .create();
 
     record Session(
-            boolean authEnabled, String user, boolean admin, boolean readOnly, boolean mayWrite, boolean hasLeader) {}
+            boolean authEnabled,
+            String user,
+            boolean admin,
+            boolean readOnly,
+            boolean mayWrite,
+            boolean hasLeader,
+            Viewer.@Nullable Scope readable) {}
 
     record Logout(boolean ended) {}
 
@@ -107,7 +113,8 @@ final class Queries {
                 viewer.isAdmin(),
                 readOnly,
                 !readOnly && viewer.auth().mayWriteAny(user),
-                replica.raft().leadership().hasLeader());
+                replica.raft().leadership().hasLeader(),
+                viewer.firstReadable());
     }
 
     private KeyBrowser.Matches search(QueryArguments arguments, Viewer viewer) {

@@ -65,7 +65,6 @@ export function openEditor(initialKey, original) {
           muted("Your draft compared with the stored value:"),
           diffView(valueOf(error.current), sent.value),
         );
-        outcome.querySelector("pre")?.focus();
       }
       throw error;
     }

@@ -3,8 +3,11 @@ import { query } from "../lib/api.js";
 import { escapeName } from "../lib/bytes.js";
 import { count, keyCount } from "../lib/format.js";
 import { button, code, h, spread, stack } from "../ui/dom.js";
+import { setChildren } from "../ui/patch.js";
 import { errorNotice, repeat } from "../ui/states.js";
 import { onWrite } from "./writes.js";
+
+/** @typedef {{name: string, item: HTMLElement, isShown: boolean}} Match The name is in base64. */
 
 /** The search pauses after this many further matches. */
 const BATCH_MATCHES = 100;
@@ -14,7 +17,8 @@ const MAX_RECHECKED = { keys: 100, characters: 60_000 };
 
 /**
  * Searches key names in short requests, so the member's work stops when the page stops asking.
- * Matches that are on the screen disappear when they are deleted or, in a search for deleted keys, recreated.
+ * Matches that are on the screen disappear when they are deleted, and return when they are recreated. A search for
+ * deleted keys does the opposite.
  * @param {{prefix: Bytes, text: Bytes, deleted: boolean}} wanted
  * @param {(key: Bytes) => void} onSelect
  * @param {AbortSignal} signal
@@ -24,34 +28,55 @@ export function searchResults({ prefix, text, deleted }, onSelect, signal) {
   const progress = h("span", { class: "muted", role: "status" }, "Searching…");
   const problem = h("div");
   const toggle = button("Stop", () => (running.signal.aborted ? search() : running.abort()));
+  /** @type {Match[]} */
+  const matches = [];
   let running = new AbortController();
   let scanned = 0;
   let from = "";
   let lastState = "";
 
-  /** @param {Bytes} key */
-  function match(key) {
-    const item = button("", () => {
-      list.querySelector("[aria-pressed]")?.removeAttribute("aria-pressed");
-      item.ariaPressed = "true";
-      onSelect(key);
+  /** @param {string} name */
+  function addMatch(name) {
+    const choice = button("", () => {
+      for (const { item } of matches) item.firstElementChild?.removeAttribute("aria-pressed");
+      choice.ariaPressed = "true";
+      onSelect(atob(name));
     });
-    item.value = btoa(key);
-    item.append(code(escapeName(key)));
-    return h("li", {}, item);
+    choice.append(code(escapeName(atob(name))));
+    matches.push({ name, item: list.appendChild(h("li", {}, choice)), isShown: true });
+  }
+
+  /** The matches in the visible part of the list, including those that have disappeared from it. */
+  function matchesInView() {
+    const { top, bottom } = list.getBoundingClientRect();
+    /** @type {Match[]} */
+    let inView = [];
+    for (const match of matches) {
+      const box = match.isShown ? match.item.getBoundingClientRect() : undefined;
+      if (box && box.top >= bottom) break;
+      if (box && box.bottom <= top) inView = [];
+      else inView.push(match);
+    }
+    return inView;
   }
 
   async function recheck() {
-    const { top, bottom } = list.getBoundingClientRect();
-    let characters = 0;
-    const items = Array.from(list.querySelectorAll("button"))
-      .filter((item) => item.getBoundingClientRect().bottom > top && item.getBoundingClientRect().top < bottom)
-      .filter((item, i) => i < MAX_RECHECKED.keys && (characters += item.value.length) < MAX_RECHECKED.characters);
-    if (!items.length) return;
-    /** @type {boolean[]} A failed check changes nothing, and the next one follows soon. */
-    const exist = await query("exist", { keys: items.map((item) => item.value).join() }).catch(() => []);
-    items.forEach((item, i) => exist[i] === deleted && item.parentElement?.remove());
-    report(lastState);
+    for (const unchecked = matchesInView(); unchecked.length && !signal.aborted;) {
+      let characters = 0;
+      const batch = unchecked
+        .slice(0, MAX_RECHECKED.keys)
+        .filter(({ name }) => (characters += name.length) < MAX_RECHECKED.characters);
+      unchecked.splice(0, batch.length || 1); // A name can exceed the limit by itself.
+      /** @type {boolean[] | undefined} A failed check changes nothing, and the next one follows soon. */
+      const exist = await query("exist", { keys: batch.map(({ name }) => name).join() }).catch(() => undefined);
+      if (!exist) return;
+      batch.forEach((match, i) => (match.isShown = exist[i] !== deleted));
+      setChildren(
+        list,
+        matches.filter(({ isShown }) => isShown).map(({ item }) => item),
+      );
+      report(lastState);
+    }
   }
 
   /** @param {string} state */
@@ -79,7 +104,7 @@ export function searchResults({ prefix, text, deleted }, onSelect, signal) {
           from,
         });
         if (current.signal.aborted || signal.aborted) return;
-        list.append(...page.keys.map((key) => match(atob(key))));
+        page.keys.forEach(addMatch);
         scanned += page.scanned;
         if (!page.next) {
           toggle.remove();

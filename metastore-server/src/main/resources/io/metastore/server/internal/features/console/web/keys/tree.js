@@ -32,6 +32,8 @@ export class KeyTree {
   #loadedPages = new Map();
   /** @type {Promise<unknown>[]} the requests of the latest reload */
   #loading = [];
+  /** @type {WeakMap<Element, () => Promise<boolean>>} For each page with locks, whether their holders have changed. */
+  #holderChecks = new WeakMap();
   #hasNewSelection = false;
   #onSelect;
 
@@ -61,6 +63,15 @@ export class KeyTree {
     this.#scrollToSelection();
   }
 
+  /** Reloads the tree if one of its locks has been released. After a failed check, the next one follows soon. */
+  async refreshHolders() {
+    if (!this.element.isConnected) return;
+    for (const page of this.element.querySelectorAll(".locks")) {
+      const hasChanged = this.#holderChecks.get(page);
+      if (await hasChanged?.().catch(() => false)) return this.reload();
+    }
+  }
+
   get selected() {
     return this.#selected;
   }
@@ -88,16 +99,20 @@ export class KeyTree {
    */
   #page(run, from = run.start, number = 1) {
     return load(async () => {
-      const request = listChildren(run.prefix, this.delimiter, from);
+      const list = () => listChildren(run.prefix, this.delimiter, from);
+      const request = list();
       this.#loading.push(request);
-      const { children, next, isQueue } = await request;
+      const { children, next, holders } = await request;
       if (!children.length && !from) return placeholder("No keys to show.");
       /** @param {string} name in base64 */
       const isInRun = (name) => !run.end || atob(name) < run.end;
       const isSoleRoot = run.level === 1 && !from && children.length === 1;
-      const nodes = children.filter(({ name }) => isInRun(name)).map((child) => this.#node(child, run, isSoleRoot));
-      if (isQueue) nodes[0].querySelector("code")?.after(badge("Oldest", "accent"));
-      const page = h("div", {}, ...nodes);
+      const page = h("div", { class: holders.length > 0 && "locks" });
+      for (const child of children.filter(({ name }) => isInRun(name))) {
+        const node = page.appendChild(this.#node(child, run, isSoleRoot));
+        if (holders.includes(child.name)) node.querySelector("code")?.after(badge("Holder", "accent"));
+      }
+      this.#holderChecks.set(page, async () => String((await list()).holders) !== String(holders));
       if (next && isInRun(next)) page.append(...this.#rest(run, atob(next), number + 1));
       return page;
     });

@@ -3,7 +3,7 @@ import { getToken } from "./token.js";
 
 /**
  * @typedef {{authEnabled: boolean, user: string, admin: boolean, readOnly: boolean, mayWrite: boolean,
- *   hasLeader: boolean}} Session
+ *   hasLeader: boolean, readable?: {key: string, isPrefix: boolean}}} Session
  */
 
 const TIMEOUT_MILLIS = 30_000;
@@ -97,7 +97,7 @@ export async function endToken(token) {
       // A member accepts one logout per second for tokens that it no longer knows.
       if (!needsLogin(error) || attempt === LOGOUT_ATTEMPTS) {
         const { message } = /** @type {Error} */ (error);
-        return `The browser has forgotten your token, but members may accept it until it expires. ${message}`;
+        return `The browser has forgotten your token, but members may accept it until it expires. To end all your logins, log in and out again. ${message}`;
       }
       await sleep(1000);
     }

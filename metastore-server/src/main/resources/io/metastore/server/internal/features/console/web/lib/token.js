@@ -1,28 +1,30 @@
-// Each tab stores its own token. A mark that all tabs share tells it of a logout, even if it was asleep at the time.
+// Each tab stores its own token. A mark that all tabs share tells it of its user's logout, even if it was asleep then.
 
 const TOKEN = "metastore-token";
+const USER = "metastore-user";
 const LOGOUT = "metastore-logout";
 
-const lastLogout = () => localStorage.getItem(LOGOUT) ?? "";
-
-/** The tokens that one logout ends begin alike. These few characters are useless alone. @param {string} token */
-const tagOf = (token) => ` ${token.slice(0, 6)}`;
+const markName = () => `${LOGOUT} ${sessionStorage.getItem(USER) ?? ""}`;
+const lastLogout = () => localStorage.getItem(markName()) ?? "";
 
 export const getToken = () => sessionStorage.getItem(TOKEN) ?? "";
 
-/** @param {string} token empty to forget it */
-export function setToken(token) {
+/**
+ * @param {string} token
+ * @param {string} user
+ */
+export function setToken(token, user) {
   sessionStorage.setItem(TOKEN, token);
+  sessionStorage.setItem(USER, user);
   sessionStorage.setItem(LOGOUT, lastLogout());
 }
 
-/** Makes all other tabs log out. @param {string} token which this tab ends */
-export function announceLogout(token) {
-  localStorage.setItem(LOGOUT, Math.random() + tagOf(token));
+export const forgetToken = () => setToken("", "");
+
+/** Makes the other tabs of this tab's user forget their tokens. */
+export function announceLogout() {
+  localStorage.setItem(markName(), String(Math.random()));
 }
 
-/** Whether another tab has logged out since this one logged in. */
+/** Whether this tab's user has logged out in another tab since the login in this one. */
 export const missedLogout = () => !!getToken() && (sessionStorage.getItem(LOGOUT) ?? "") !== lastLogout();
-
-/** Whether the latest logout has ended this token too, because it is of the same user. @param {string} token */
-export const wasAnnounced = (token) => lastLogout().endsWith(tagOf(token));

@@ -6,8 +6,11 @@ import { searchResults } from "../keys/search.js";
 import { KeyTree } from "../keys/tree.js";
 import { onWrite } from "../keys/writes.js";
 import { escapeName, unescapeBytes } from "../lib/bytes.js";
+import { saveInHistory } from "../lib/history.js";
 import { button, card, field, h, stack } from "../ui/dom.js";
-import { errorNotice, form, load, placeholder, submitNow } from "../ui/states.js";
+import { errorNotice, form, load, placeholder, repeat, submitNow } from "../ui/states.js";
+
+const LOCK_CHECK_MILLIS = 2000;
 
 /**
  * @param {AbortSignal} signal
@@ -38,7 +41,7 @@ export function keysPage(signal, parameters, { mayWrite }) {
   function saveInUrl(name, value, byDefault = "") {
     if (value === byDefault) parameters.delete(name);
     else parameters.set(name, value);
-    history.replaceState(null, "", parameters.size ? `#keys?${parameters}` : "#keys");
+    saveInHistory(parameters.size ? `#keys?${parameters}` : "#keys");
   }
 
   /** @param {Bytes} key */
@@ -91,6 +94,7 @@ export function keysPage(signal, parameters, { mayWrite }) {
   }
 
   onWrite(signal, reveal);
+  repeat(signal, LOCK_CHECK_MILLIS, () => tree.refreshHolders());
   deleted.addEventListener("change", () => deleted.form?.requestSubmit());
   const controls = form(
     "row",

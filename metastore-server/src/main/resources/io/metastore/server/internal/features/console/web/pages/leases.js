@@ -2,10 +2,11 @@
 import { keyLink } from "../keys/link.js";
 import { query } from "../lib/api.js";
 import { duration, hexId } from "../lib/format.js";
+import { saveInHistory } from "../lib/history.js";
 import { countdown } from "../ui/countdown.js";
 import { button, card, code, field, h, row, stack, table } from "../ui/dom.js";
 import { pager } from "../ui/pager.js";
-import { form, placeholder, poll, submitNow } from "../ui/states.js";
+import { form, load, placeholder, poll, submitNow } from "../ui/states.js";
 
 /** @typedef {{id: string, ttl: string, grantedTtl: string, keys: number, moreKeys: boolean}} Lease */
 
@@ -28,31 +29,25 @@ export function leasesPage(signal, parameters) {
   let selection = new AbortController();
 
   /** @param {string} id */
-  function showKeys(id) {
+  function select(id) {
     selection.abort();
     selection = new AbortController();
-    detail.replaceChildren(
-      card(`Keys of lease ${hexId(id)}`, leaseKeys(id, AbortSignal.any([signal, selection.signal]))),
-    );
-  }
-
-  /** @param {string} id */
-  function select(id) {
-    showKeys(id);
+    detail.replaceChildren(leaseKeys(id, AbortSignal.any([signal, selection.signal])));
     detail.focus();
   }
 
   function search() {
     const wanted = text.value.trim();
     const patterns = hexPatterns(wanted);
-    history.replaceState(null, "", wanted ? `#leases?id=${wanted}` : "#leases");
+    saveInHistory(wanted ? `#leases?id=${wanted}` : "#leases");
     listing.abort();
     listing = new AbortController();
     list.replaceChildren(leaseList(patterns, select, AbortSignal.any([signal, listing.signal])));
     selection.abort();
-    detail.replaceChildren();
-    const digits = patterns[patterns.length - 1];
-    if (digits.length === 16) showKeys(String(BigInt.asIntN(64, BigInt(`0x${digits}`))));
+    selection = new AbortController();
+    const shown = AbortSignal.any([signal, selection.signal]);
+    const isWholeId = patterns.every((digits) => digits.length === 16);
+    detail.replaceChildren(isWholeId ? load(() => keysOfAny(patterns, shown)) : "");
   }
 
   const controls = form("row", search, field("Lease ID", text), h("button", {}, "Search"));
@@ -61,14 +56,30 @@ export function leasesPage(signal, parameters) {
 }
 
 /**
- * The hex digits to search for. A text can be both a whole decimal ID, which then comes first, and a part of a hex ID.
+ * The hex digits to search for, in each reading of the text: as a decimal ID, as the negative hex ID that etcdctl prints,
+ * and last as a part of a hex ID.
  * @param {string} text
  */
 function hexPatterns(text) {
-  const isDecimal = /^-?[1-9][0-9]*$/.test(text) && BigInt(text) >= -(2n ** 63n) && BigInt(text) < 2n ** 64n;
-  const hex = /^(?:0x)?([0-9a-f]{0,16})$/i.exec(text)?.slice(1) ?? [];
-  if (!isDecimal && !hex.length) throw new Error("A lease ID has up to 16 hex digits, or is a 64-bit decimal number.");
-  return isDecimal ? [hexId(text), ...hex] : hex;
+  const ids = [];
+  if (/^-?[1-9][0-9]*$/.test(text)) ids.push(BigInt(text));
+  if (/^-[0-9a-f]{1,16}$/i.test(text)) ids.push(-BigInt(`0x${text.slice(1)}`));
+  const whole = ids.filter((id) => id >= -(2n ** 63n) && id < 2n ** 64n).map((id) => hexId(String(id)));
+  const part = /^(?:0x)?([0-9a-f]{0,16})$/i.exec(text)?.slice(1) ?? [];
+  const patterns = [...new Set(whole), ...part];
+  if (!patterns.length) throw new Error("A lease ID has up to 16 hex digits, or is a 64-bit decimal number.");
+  return patterns;
+}
+
+/**
+ * The keys of each lease that has some.
+ * @param {string[]} hexIds
+ * @param {AbortSignal} signal
+ */
+async function keysOfAny(hexIds, signal) {
+  const ids = hexIds.map((digits) => String(BigInt.asIntN(64, BigInt(`0x${digits}`))));
+  const pages = await Promise.all(ids.map((id) => query("lease-keys", { id })));
+  return stack(...ids.filter((_, i) => pages[i].keys.length).map((id) => leaseKeys(id, signal)));
 }
 
 /**
@@ -119,7 +130,7 @@ function leaseList(patterns, select, signal) {
  * @param {AbortSignal} signal
  */
 function leaseKeys(id, signal) {
-  return pager((from, controls, leaving) =>
+  const list = pager((from, controls, leaving) =>
     poll(AbortSignal.any([signal, leaving]), REFRESH_MILLIS, async () => {
       /** @type {{keys: string[], next?: string}} */
       const { keys, next } = await query("lease-keys", { id, from });
@@ -127,4 +138,5 @@ function leaseKeys(id, signal) {
       return stack(rows.length ? table(["Key"], rows) : placeholder("No keys to show."), controls(next));
     }),
   );
+  return card(`Keys of lease ${hexId(id)}`, list);
 }

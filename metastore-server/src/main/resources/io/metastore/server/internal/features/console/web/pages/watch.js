@@ -1,38 +1,66 @@
 /** @import { Session } from "../lib/api.js" */
-import { prefixRange, unescapeBytes } from "../lib/bytes.js";
-import { card, choices, field, h, stack } from "../ui/dom.js";
+import { escapeName, prefixRange, unescapeBytes } from "../lib/bytes.js";
+import { saveInHistory } from "../lib/history.js";
+import { openDialog } from "../ui/dialog.js";
+import { card, choices, field, h, muted, stack } from "../ui/dom.js";
 import { form, placeholder, submitNow } from "../ui/states.js";
 import { EventLog } from "../watch/event-log.js";
 
-/** @typedef {{user: string, query: string, first: bigint, scroll: number, log?: EventLog}} Watch */
+/** @typedef {{query: string, first: bigint, scroll: number, log: EventLog}} Watch */
 
-/**
- * The latest watch, which keeps running while another page is open. Its log ends with the login, and the same user
- * reads it again from its first revision.
- * @type {Watch | undefined}
- */
+/** @type {Watch | undefined} The user's latest watch, which keeps running while another page is open. */
 let latest;
+/** @type {Map<string, {watch: Watch, wasRunning: boolean}>} The watches of ended logins, by user. */
+const hidden = new Map();
 
-export function discardWatchLog() {
-  latest?.log?.stop();
-  delete latest?.log;
-}
-
-export const isWatching = () => !!latest?.log?.isRunning;
+export const isWatching = () => !!latest?.log.isRunning;
 
 /**
- * @param {URLSearchParams} query
- * @param {bigint} first
+ * Interrupts the watch, and keeps its log for the user's next login.
+ * @param {string} user empty if auth was disabled
  */
-function readAgain(query, first) {
-  discardWatchLog();
-  history.replaceState(null, "", "#watch"); // so that the URL changes
-  location.replace(`#watch?${new URLSearchParams({ ...Object.fromEntries(query), from: String(first) })}`);
+export function hideWatch(user) {
+  if (latest) hidden.set(user, { watch: latest, wasRunning: isWatching() });
+  if (isWatching()) latest?.log.stop();
+  latest = undefined;
 }
 
-/** Lets a reload read the same events again. */
-function saveInHistory() {
-  if (latest) history.replaceState({ first: latest.first }, "", `#watch?${latest.query}`);
+/**
+ * Continues the user's hidden watch. A log from a time without auth can have any key, so it needs the root role.
+ * @param {Session} session
+ */
+export function resumeWatch({ user, admin }) {
+  const owner = admin && !hidden.has(user) ? "" : user;
+  const { watch, wasRunning } = hidden.get(owner) ?? {};
+  if (latest || !watch) return;
+  hidden.delete(owner);
+  latest = watch;
+  if (wasRunning) watch.log.follow();
+}
+
+/**
+ * Discards the log, with the user's consent if it has events.
+ * @param {() => void} startNext
+ */
+function replaceLog(startNext) {
+  async function replace() {
+    latest?.log.stop();
+    latest = undefined;
+    startNext();
+  }
+  if (!latest?.log.hasEvents) return void replace();
+  openDialog(
+    { title: "Replace the log?", action: "Replace", submit: replace },
+    muted("This discards the events in the log. If they have been compacted, you cannot read them again."),
+  );
+}
+
+/** @param {Watch} watch */
+function readAgain({ query, first }) {
+  const parameters = new URLSearchParams(query);
+  parameters.set("from", String(first));
+  saveInHistory("#watch"); // so that the URL changes
+  location.replace(`#watch?${parameters}`);
 }
 
 /**
@@ -40,24 +68,25 @@ function saveInHistory() {
  * @param {URLSearchParams} requested `key` or `prefix`, and optionally `from`
  * @param {Session} session
  */
-export function watchPage(signal, requested, { user }) {
-  if (latest?.user !== user) {
-    discardWatchLog();
-    latest = undefined;
-  }
+export function watchPage(signal, requested, { readable }) {
   const parameters = requested.size ? requested : new URLSearchParams(latest?.query);
-  const previous = latest?.query === String(parameters) ? latest : undefined;
   const name = parameters.get("key") ?? parameters.get("prefix");
-  const key = h("input", { value: name ?? "", placeholder: "All keys", size: 32 });
+  const key = h("input", { value: name ?? escapeName(atob(readable?.key ?? "")), placeholder: "All keys", size: 32 });
   const revision = h("input", { inputmode: "numeric", placeholder: "Now", size: 12 });
   revision.value = parameters.get("from") ?? "";
   const output = card("", placeholder("Start a watch to see changes as they happen."));
-  let byPrefix = true;
+  let byPrefix = name === null ? (readable?.isPrefix ?? true) : !parameters.has("key");
   /** @type {bigint} Where the next watch begins if the form names no revision; 0 for the next change. */
-  let first = previous?.first ?? history.state?.first ?? 0n;
-  const scope = choices(["Prefix", "Exact key"], parameters.has("key") ? "Exact key" : "Prefix", (choice) => {
+  let earlierFirst = history.state?.first ?? 0n;
+  const scope = choices(["Prefix", "Exact key"], byPrefix ? "Prefix" : "Exact key", (choice) => {
     byPrefix = choice === "Prefix";
   });
+
+  /** Shows the log, and lets a reload read the same events again. @param {Watch} watch */
+  function show({ query, first, log }) {
+    saveInHistory(`#watch?${query}`, first);
+    output.replaceChildren(log.element);
+  }
 
   function start() {
     const bytes = unescapeBytes(key.value);
@@ -66,20 +95,21 @@ export function watchPage(signal, requested, { user }) {
     const from = BigInt(revision.value);
     const query = new URLSearchParams({ [byPrefix ? "prefix" : "key"]: key.value });
     if (from) query.set("from", String(from));
-    discardWatchLog();
-    /** @type {Watch} */
-    const watch = (latest = { user, query: String(query), first: from || first, scroll: 0 });
-    watch.log = new EventLog(range, watch.first, {
-      keepsAll: from > 0,
-      onStart(revision) {
-        watch.first = revision;
-        if (location.hash === `#watch?${watch.query}`) saveInHistory();
-      },
-      readAgain: () => readAgain(query, watch.first),
+    const first = from || earlierFirst;
+    replaceLog(() => {
+      const log = new EventLog(range, first, {
+        keepsAll: from > 0,
+        onStart(revision) {
+          watch.first = revision;
+          if (location.hash === `#watch?${query}`) saveInHistory(location.hash, revision);
+        },
+        readAgain: () => replaceLog(() => readAgain(watch)),
+      });
+      /** @type {Watch} */
+      const watch = (latest = { query: String(query), first, scroll: 0, log });
+      show(watch);
+      log.follow();
     });
-    saveInHistory();
-    output.replaceChildren(watch.log.element);
-    watch.log.follow();
   }
 
   const controls = form(
@@ -91,14 +121,13 @@ export function watchPage(signal, requested, { user }) {
     h("button", { class: "primary" }, "Start"),
   );
   addEventListener("scroll", () => latest && (latest.scroll = scrollY), { signal });
-  if (previous?.log) {
-    const { log, scroll } = previous;
-    saveInHistory();
-    output.replaceChildren(log.element);
+  if (latest) show(latest);
+  if (latest?.query === String(parameters)) {
+    const { scroll } = latest;
     requestAnimationFrame(() => scrollTo(0, scroll));
   } else if (name !== null) {
     submitNow(controls);
   }
-  first = 0n;
+  earlierFirst = 0n;
   return stack(controls, output);
 }

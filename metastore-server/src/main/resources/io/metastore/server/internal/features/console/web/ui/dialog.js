@@ -14,8 +14,14 @@ import { form } from "./states.js";
 /** @type {Map<HTMLDialogElement, Options & {hiddenFor?: string}>} */
 const dialogs = new Map();
 
+/** The user of the current login, or else of the last one. */
+let lastUser = "";
+
+/** @type {(options: {hiddenFor?: string}) => boolean} */
+const isOwn = ({ hiddenFor }) => !hiddenFor || hiddenFor === lastUser;
+
 addEventListener("beforeunload", (event) => {
-  if (Array.from(dialogs.values()).some(({ hasDraft }) => hasDraft?.())) event.preventDefault();
+  if (Array.from(dialogs.values()).some((options) => isOwn(options) && options.hasDraft?.())) event.preventDefault();
 });
 
 /**
@@ -26,8 +32,17 @@ addEventListener("beforeunload", (event) => {
 export function openDialog(options, ...children) {
   const { title, action, submit } = options;
   const dialog = h("dialog", { "aria-label": title });
+  const heading = h("h2", {}, title);
   async function finish() {
-    if ((await submit()) !== false) dialog.close("done");
+    try {
+      if ((await submit()) !== false) dialog.close("done");
+    } finally {
+      // A second Enter must not confirm the conflict or warning that the first one brought up.
+      if (dialog.open && !dialog.querySelector("textarea:focus, [type=password]:focus")) {
+        heading.tabIndex = -1;
+        heading.focus({ preventScroll: true });
+      }
+    }
   }
   /** @param {Event} event */
   function dismiss(event) {
@@ -38,7 +53,7 @@ export function openDialog(options, ...children) {
     button("Cancel", () => requestClose(dialog)),
     h("button", { class: "primary" }, action),
   );
-  dialog.append(stack(h("h2", {}, title), form("stack", finish, ...children, actions)));
+  dialog.append(stack(heading, form("stack", finish, ...children, actions)));
   dialog.addEventListener("close", () => forget(dialog));
   dialog.addEventListener("cancel", dismiss);
   // A browser lets a page prevent only the first of two cancel events in a row.
@@ -78,8 +93,9 @@ export function hideDrafts(user) {
  * @param {string} user
  */
 export function showDrafts(user) {
+  lastUser = user;
   for (const [dialog, options] of dialogs) {
-    if (options.hiddenFor !== user && options.hiddenFor !== "") continue;
+    if (options.hiddenFor === undefined || !isOwn(options)) continue;
     options.hiddenFor = undefined;
     dialog.removeAttribute("open");
     show(dialog);

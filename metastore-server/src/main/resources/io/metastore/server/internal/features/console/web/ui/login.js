@@ -14,9 +14,10 @@ export function logIn(expiredUser, note) {
   const name = h("input", { required: true, autocomplete: "username", value: expiredUser });
   const password = h("input", { type: "password", autocomplete: "current-password", autofocus: !!expiredUser });
   async function submit() {
-    const response = await post("v3/auth/authenticate", { name: name.value, password: password.value });
+    const user = name.value;
+    const response = await post("v3/auth/authenticate", { name: user, password: password.value });
     const { token } = await response.json();
-    if (dialog.open) setToken(token);
+    if (dialog.open) setToken(token, user);
   }
   const dialog = openDialog(
     { title: "Log in to MetaStore", action: "Log in", submit, outlivesPage: true },

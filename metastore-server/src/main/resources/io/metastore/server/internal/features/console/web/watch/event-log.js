@@ -1,7 +1,6 @@
 /** @import { Gap, Range, Update, WatchEvent } from "../lib/watch.js" */
 import { count } from "../lib/format.js";
 import { watch } from "../lib/watch.js";
-import { openDialog } from "../ui/dialog.js";
 import { badge, button, h, muted, row, spread, stack, table } from "../ui/dom.js";
 import { patch, setChildren } from "../ui/patch.js";
 import { errorNotice, warning } from "../ui/states.js";
@@ -65,6 +64,10 @@ export class EventLog {
     return this.#status.state !== "Stopped" && this.#status.state !== "Full";
   }
 
+  get hasEvents() {
+    return this.#entries.some((entry) => "kv" in entry);
+  }
+
   /** Reads from the first revision that the log has not seen, until it is full or stopped. */
   async follow() {
     const { signal } = (this.#running = new AbortController());
@@ -119,13 +122,6 @@ export class EventLog {
     this.#characters = 0;
     this.#pausedAt = this.#pageEnd = undefined;
     this.follow();
-  }
-
-  #confirmReadAgain() {
-    openDialog(
-      { title: "Replace the log?", action: "Replace", submit: async () => this.#readAgain() },
-      muted("This discards the events in the log. If they have been compacted, you cannot read them again."),
-    );
   }
 
   #togglePause() {
@@ -191,7 +187,7 @@ export class EventLog {
       notices.push(warning(`The log is full. The watch continues at revision ${this.#position.next}.`, action));
     }
     if (this.#dropped) {
-      const action = button(`Read again from revision ${this.#first}`, () => this.#confirmReadAgain());
+      const action = button(`Read again from revision ${this.#first}`, () => this.#readAgain());
       notices.push(spread(muted(`The oldest ${count(this.#dropped)} events are no longer in the log.`), action));
     }
     return notices;

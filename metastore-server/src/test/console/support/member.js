@@ -73,7 +73,9 @@ export class Member {
     });
     this.exited = once(this.process, "exit");
     this.http = await request.newContext(this.tlsOptions);
-    await eventually(() => this.get("ready")).catch((cause) => {
+    // A member that restarts with auth enabled refuses the read once it serves.
+    const probe = () => this.get("ready").catch((error) => assert.match(error.message, /user name is empty/));
+    await eventually(probe).catch((cause) => {
       throw new Error(this.read("member.log"), { cause });
     });
   }

@@ -92,6 +92,9 @@ public final class BootstrapDriver implements AutoCloseable {
     public static BootstrapDriver open(ServerConfig config, Runnable onRemoved) throws StartException, IOException {
         DataDirectory data = DataDirectory.open(config.dataDir());
         try {
+            if (config.forceNewCluster()) {
+                data.logLocation().requireOwnToForce();
+            }
             BootstrapDriver driver = new BootstrapDriver(config, data);
             if (driver.first instanceof Exit exit) {
                 if (exit.mark() == StopMark.REMOVED) {

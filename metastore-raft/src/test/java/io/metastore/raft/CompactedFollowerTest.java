@@ -16,7 +16,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class CompactedFollowerTest {
     private static final int ENTRY_BYTES = 64 << 10;
     private static final PeerTransport.Reply DISCARD = new PeerTransport.Reply() {

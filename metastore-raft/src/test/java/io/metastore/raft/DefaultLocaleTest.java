@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 @Isolated
 @Timeout(60)
-@Tag("member")
 class DefaultLocaleTest {
 
     private static final Locale ARABIC_DIGITS = Locale.forLanguageTag("ar-EG");

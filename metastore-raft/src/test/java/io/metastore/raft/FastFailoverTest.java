@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The election timeout is an hour, so only a report that the leader is down can start an election. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class FastFailoverTest {
     private static final long LEADER = 1;
 

@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A fatal error stays on its member, and that member still shuts down completely. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("long")
-@Tag("member")
 class FatalErrorTest {
 
     private static final String MARKER = "\1balance";

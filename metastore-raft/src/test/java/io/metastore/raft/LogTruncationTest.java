@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class LogTruncationTest {
     private static final int ENTRIES = 20;
 

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests configuration changes in a running group. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class MembershipChangeTest {
 
     @TempDir

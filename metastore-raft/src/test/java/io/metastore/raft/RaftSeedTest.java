@@ -7,14 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts members from a seeded state that no log produced. */
 @Timeout(60)
-@Tag("member")
 class RaftSeedTest {
     private static final long INDEX = 3;
     private static final long SUM = 40;

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A member with corrupt or inconsistent files refuses to start and reports the reason. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class RaftStartTest {
 
     @TempDir

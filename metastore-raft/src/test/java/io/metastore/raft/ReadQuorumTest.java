@@ -33,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The test responds to the heartbeats of ReadIndex rounds. Periodic heartbeats pass, so the leader does not step down. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class ReadQuorumTest {
 
     @TempDir

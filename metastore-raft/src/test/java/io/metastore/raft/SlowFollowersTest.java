@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class SlowFollowersTest {
     private volatile Executor delivery = Runnable::run;
 

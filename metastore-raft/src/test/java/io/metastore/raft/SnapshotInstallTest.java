@@ -40,7 +40,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Injects faults while a follower receives a snapshot because its peers have compacted the entries it needs. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class SnapshotInstallTest {
 
     private static final long LATE = 3;

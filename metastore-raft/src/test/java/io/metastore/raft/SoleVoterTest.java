@@ -31,7 +31,6 @@ import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class SoleVoterTest {
     private static final long ADDED = 1000;
 

@@ -47,7 +47,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,7 +55,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the guarantees for applications that embed members. */
 @Timeout(120)
-@Tag("member")
 class EmbeddingTest {
     @TempDir
     Path directory;

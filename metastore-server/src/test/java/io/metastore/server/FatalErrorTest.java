@@ -50,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** An embedded member after a fatal error. */
 @Timeout(120)
 @Tag("long")
-@Tag("member")
 class FatalErrorTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ByteString KEY = copyFromUtf8("k");

@@ -35,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class FollowerReadIndexPolicyTest {
 
     @TempDir

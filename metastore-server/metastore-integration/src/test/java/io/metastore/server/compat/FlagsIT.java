@@ -17,13 +17,11 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares flags, defaults and error messages with those of a real etcd. */
-@Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class FlagsIT {
     private static final Pattern HELP = Pattern.compile("^  --([a-z0-9-]+)(?: '?([^'\\n]*)'?)?$", Pattern.MULTILINE);

@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * The checker finds a real bug: after compaction at the revision of a delete, etcd before 3.4.34 did not send the
  * delete event to a watch starting at that revision (etcd issue 18089).
  */
-@Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class CatchesRealBugIT {
 

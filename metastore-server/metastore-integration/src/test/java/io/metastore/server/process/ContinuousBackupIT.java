@@ -51,13 +51,11 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores from the backups of real processes. */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class ContinuousBackupIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

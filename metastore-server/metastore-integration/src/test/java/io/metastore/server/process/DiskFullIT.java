@@ -27,7 +27,6 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * On a full disk, a member rejects requests that add data and accepts those that free space, until its existing log
  * segments are full. It then exits, and restarts with all data once space is available.
  */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class DiskFullIT {
 

@@ -6,13 +6,11 @@ import io.metastore.server.process.history.Violation;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member killed at any moment restarts with every acknowledged write and no spurious data. */
-@Tag("compat")
 @Timeout(value = 45, unit = TimeUnit.MINUTES)
 abstract class KillLoopContract {
 

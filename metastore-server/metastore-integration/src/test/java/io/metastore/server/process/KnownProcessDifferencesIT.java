@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +22,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The differences from etcd that docs/compatibility.md and the tests' README list, and that need the packaged server. */
-@Tag("compat")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class KnownProcessDifferencesIT {
     private static final Duration BOUND = Duration.ofSeconds(30);

@@ -21,13 +21,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member applies a revision that is larger than its heap, and recovers from a kill right after it. */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LargeDeleteIT {
 

@@ -7,13 +7,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Acknowledged writes survive a power cut, because they are fsynced before the response. */
-@Tag("compat")
 @Timeout(value = 45, unit = TimeUnit.MINUTES)
 abstract class PowerCutContract {
 

@@ -35,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  * It has no peers that could restore lost data. A build runs ten cases; {@code -Ddamage.cases=200} runs more, and
  * {@code -Dseed=N} sets the seed.
  */
-@Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("faults")
 class RandomDamageIT {

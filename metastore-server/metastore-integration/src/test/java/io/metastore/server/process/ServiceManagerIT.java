@@ -19,13 +19,11 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the readiness notification for systemd units with {@code Type=notify}. */
-@Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ServiceManagerIT {
     private final BlockingQueue<String> notifications = new LinkedBlockingQueue<>();

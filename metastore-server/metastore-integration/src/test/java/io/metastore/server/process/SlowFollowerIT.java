@@ -17,13 +17,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** While a follower slowly receives a snapshot, clients write more log than the leader's disk has space for. */
-@Tag("compat")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class SlowFollowerIT {
     private static final int MIB = 1 << 20;

@@ -32,7 +32,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +42,6 @@ import org.junit.jupiter.api.parallel.Isolated;
  * healthy watchers receive every event, and so does the stalled one when it finally reads.
  */
 @Isolated("It measures how the healthy watchers are served")
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class SlowWatcherIT {
 

@@ -14,13 +14,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code metastore train}: later starts load classes from its AOT/CDS archive until the program changes. */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TrainingIT {
 

@@ -11,13 +11,11 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Trains and starts a member on a JDK after the tested one: the test's own, with another version number and fewer options. */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class UntestedJdkIT {
     /** The options that every JDK gets. All but the first are in the manual of the java command. */

@@ -41,7 +41,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -50,7 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The behavior that jetcd applications can rely on. The tests share a member, and each starts without keys. */
 @TestInstance(Lifecycle.PER_CLASS)
-@Tag("compat")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 abstract class JetcdContract {
 

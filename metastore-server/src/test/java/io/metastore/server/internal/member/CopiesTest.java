@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** Data directories that start at other peer URLs than their cluster has for them. */
 @Tag("long")
-@Tag("member")
 @Timeout(180)
 class CopiesTest extends VolumeScenario {
 

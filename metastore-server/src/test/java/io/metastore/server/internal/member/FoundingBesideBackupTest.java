@@ -40,7 +40,6 @@ import org.slf4j.LoggerFactory;
 
 /** Members that have lost all volumes, but not their continuous backup. */
 @Tag("long")
-@Tag("member")
 @Timeout(180)
 class FoundingBesideBackupTest extends VolumeScenario {
     private final Logger logger = (Logger) LoggerFactory.getLogger(PollLoop.class);

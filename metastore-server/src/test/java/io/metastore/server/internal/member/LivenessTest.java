@@ -44,7 +44,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(180)
 @Tag("long")
-@Tag("member")
 class LivenessTest {
 
     private static final int CHANGES = 5;

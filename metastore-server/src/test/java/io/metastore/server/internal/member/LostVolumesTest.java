@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members that start without their data, with and without {@code --initial-cluster-state=auto}. */
 @Tag("long")
-@Tag("member")
 @Timeout(180)
 class LostVolumesTest extends VolumeScenario {
     private static final Map<Flag, String> UNCHECKED = Map.of(Flag.MEMBERSHIP_CHECKS, "false");

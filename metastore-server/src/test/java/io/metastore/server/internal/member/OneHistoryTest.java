@@ -45,7 +45,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Operator actions that could mix two histories, or leave two clusters writable. */
 @Tag("long")
-@Tag("member")
 @Timeout(180)
 class OneHistoryTest extends VolumeScenario {
     @Test

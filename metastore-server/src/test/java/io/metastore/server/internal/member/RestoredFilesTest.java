@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Tag("long")
-@Tag("member")
 @Timeout(120)
 class RestoredFilesTest extends VolumeScenario {
     @Test

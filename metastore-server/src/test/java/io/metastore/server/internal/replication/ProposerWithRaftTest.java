@@ -20,14 +20,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests proposals on a real Raft node whose only peer is down. {@link ProposerTest} covers timing without Raft. */
 @Timeout(60)
-@Tag("member")
 class ProposerWithRaftTest {
     private static final long SELF = 1;
     private static final long OFFLINE_PEER = 2;

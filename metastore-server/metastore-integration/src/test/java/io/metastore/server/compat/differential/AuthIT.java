@@ -25,13 +25,11 @@ import io.metastore.server.process.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares authorization in etcd and MetaStore for every method and kind of caller. */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class AuthIT {
 

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>{@code -Dseed=} reproduces a run. {@code -Ddifferential.requests=} sets the total across all services.
  */
-@Tag("compat")
 @Timeout(value = 50, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)
 class DifferentialIT {

@@ -48,7 +48,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,7 +55,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Minimal reproductions of differences found by random requests, plus cases that those requests do not cover. */
-@Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class DifferentialRegressionIT {
 

@@ -11,14 +11,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The comparison detects an etcd whose responses occasionally have one injected error. */
-@Tag("compat")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class DifferentialSelfCheckIT {
 

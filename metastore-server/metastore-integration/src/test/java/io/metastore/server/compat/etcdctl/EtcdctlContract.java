@@ -20,7 +20,6 @@ import java.util.function.Function;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Compares etcdctl's output for a real etcd and another server, command by command. Each test lists all differences.
  */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 abstract class EtcdctlContract {
 

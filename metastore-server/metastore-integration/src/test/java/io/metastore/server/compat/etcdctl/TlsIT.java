@@ -25,13 +25,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the packaged server over TLS with the real etcdctl, and compares its HTTP responses with etcd's. */
-@Tag("compat")
 @Timeout(120)
 class TlsIT {
     @TempDir

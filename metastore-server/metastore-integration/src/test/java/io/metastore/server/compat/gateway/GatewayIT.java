@@ -21,13 +21,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares HTTP streams, origins and tokens with etcd. {@code DifferentialIT} covers the rest with random requests. */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class GatewayIT {
     private static final int ROUNDS = 25;

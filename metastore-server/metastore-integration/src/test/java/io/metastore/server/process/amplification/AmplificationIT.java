@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>One round runs by default. {@code -Damplification.seconds} sets a duration, {@code -Damplification.seed} the seed.
  */
-@Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class AmplificationIT {
     private static final long SECONDS = Long.getLong("amplification.seconds", 0);

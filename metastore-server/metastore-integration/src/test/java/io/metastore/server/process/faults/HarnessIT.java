@@ -12,14 +12,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Validates the load, faults and checks of {@link FaultsIT} on cases with a known result. */
-@Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class HarnessIT {
 

@@ -29,14 +29,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Mixes mistakes around a continuous backup with crashes. {@code -Dmistakes.members} sets the cluster's size. */
-@Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class BackupMistakesIT {
     private static final String URL = "s3://bucket/prod";

@@ -20,7 +20,6 @@ import io.metastore.server.config.Options;
 import io.metastore.server.config.ServerConfig;
 import java.nio.file.Path;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,7 +55,6 @@ class MemoryBudgetTest {
     }
 
     @Test
-    @Tag("member")
     void fullInMemoryEngineRaisesNoSpaceAndRecoversAfterCompaction(@TempDir Path directory) throws Exception {
         try (MetaStoreServer server = MetaStoreServer.builder()
                 .dataDir(directory)

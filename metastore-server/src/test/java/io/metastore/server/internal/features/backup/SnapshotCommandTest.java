@@ -37,7 +37,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks the output of the snapshot command and the files that it leaves. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class SnapshotCommandTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();

@@ -47,7 +47,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The fence on a MetaStore source, and the clusters that a promoted standby must leave alone. */
 @Timeout(180)
 @Tag("long")
-@Tag("member")
 class FenceTest {
     /** The promoted cluster checks its source every second. */
     private static final Duration THREE_CHECKS = Duration.ofMillis(3500);

@@ -36,7 +36,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Revisions after a restore or a force, as clients, backups and a standby see them. */
 @Timeout(120)
 @Tag("long")
-@Tag("member")
 @SuppressWarnings("try") // the tests stop members before their blocks end
 class SkippedRevisionsTest {
     @TempDir

@@ -63,7 +63,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(180)
 @Tag("long")
-@Tag("member")
 class StandbyTest {
     @TempDir
     Path directory;

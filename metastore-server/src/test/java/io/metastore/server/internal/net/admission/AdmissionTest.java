@@ -70,7 +70,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests admission control on a member with the smallest memory budget, which leaves 8 MiB for clients. */
 @Tag("long")
-@Tag("member")
 @Timeout(120)
 class AdmissionTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");

@@ -94,7 +94,6 @@ import org.slf4j.LoggerFactory;
 /** Tests one TLS port with gRPC and HTTP clients and all kinds of certificates. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class ClientTlsTest {
     /** A TLS record type. */
     private static final byte HANDSHAKE = 22;

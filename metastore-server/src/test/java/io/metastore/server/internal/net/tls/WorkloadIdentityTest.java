@@ -57,7 +57,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests a member with auth that allows clients by URI or by one common name, and takes user names from URIs. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class WorkloadIdentityTest {
     private static final String ADMIN = "spiffe://example.org/admin";
     private static final String GUEST = "spiffe://example.org/guest";

@@ -47,7 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests HTTP/2 traffic from proxies, from paused clients and from clients that flood the server. */
 @Timeout(120)
 @Tag("long")
-@Tag("member")
 class Http2ClientsTest {
     private static final String JSON_WATCH = "{\"create_request\":{\"key\":\"aw==\"}}";
     private static final String CANCEL = "\0\0\0\10";

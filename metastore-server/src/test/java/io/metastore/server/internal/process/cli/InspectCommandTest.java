@@ -38,7 +38,6 @@ import org.tukaani.xz.XZInputStream;
 
 @Timeout(120)
 @Tag("long")
-@Tag("member")
 class InspectCommandTest {
     @TempDir
     Path directory;

@@ -63,7 +63,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A call that has failed changes nothing later, and leaves no key in the queue of a lock or election. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class AbandonedCallsTest {
     private static final long HOLDER = 1;
     private static final long WAITER = 2;

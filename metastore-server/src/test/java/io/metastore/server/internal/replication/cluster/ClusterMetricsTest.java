@@ -33,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compares the peer metrics with those of a real etcd. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class ClusterMetricsTest {
     @TempDir
     Path directory;

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The differences from etcd that docs/compatibility.md and the tests' README list for a member that lacks its peers or a leader. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class KnownClusterDifferencesTest {
     @TempDir
     Path directory;

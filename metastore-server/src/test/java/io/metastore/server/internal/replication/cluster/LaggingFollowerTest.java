@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 @Tag("long")
-@Tag("member")
 class LaggingFollowerTest {
     private final CountDownLatch resumed = new CountDownLatch(1);
 

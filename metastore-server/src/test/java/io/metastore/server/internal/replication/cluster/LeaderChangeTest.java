@@ -43,7 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The leader still receives requests and appends entries, but can no longer replicate them. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class LeaderChangeTest {
     private LocalCluster cluster;
     private LocalMember leader;

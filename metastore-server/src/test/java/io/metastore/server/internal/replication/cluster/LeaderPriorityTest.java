@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests leader priorities on three members. */
 @Timeout(180)
 @Tag("long")
-@Tag("member")
 class LeaderPriorityTest {
     private static final Duration BOUND = Duration.ofSeconds(60);
     private static final String HOLD = "metastore_leader_priority_hold_seconds";

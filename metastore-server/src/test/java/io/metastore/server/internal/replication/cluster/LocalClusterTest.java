@@ -64,7 +64,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests requests to any member of a cluster, with and without a leader. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class LocalClusterTest {
 
     @TempDir

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Levels and capacities on running members. */
 @Tag("long")
-@Tag("member")
 @Timeout(120)
 class MemberProfilesTest {
     private static final Map<Flag, String> LARGE = Map.of(

@@ -46,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests adding, promoting and removing members, and restarts after data loss. */
 @Timeout(90)
 @Tag("long")
-@Tag("member")
 class MembershipTest {
 
     @TempDir

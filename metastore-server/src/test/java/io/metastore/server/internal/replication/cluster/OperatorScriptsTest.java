@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The steps that charts and operators take around a member's start. */
 @Tag("long")
-@Tag("member")
 @Timeout(120)
 class OperatorScriptsTest {
     @TempDir

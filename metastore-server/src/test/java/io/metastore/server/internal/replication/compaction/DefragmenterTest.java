@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class DefragmenterTest {
     @TempDir
     Path dir;

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
 @Tag("long")
-@Tag("member")
 class DiskSpaceTest {
     private static final int MIB = 1 << 20;
 

@@ -11,13 +11,11 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
-@Tag("member")
 class AnswerHeadersTest {
     @Test
     void responsesDoNotAdvertiseAcceptedEncodings(@TempDir Path directory) throws Exception {

@@ -28,14 +28,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A call whose request is incomplete keeps the member in its drain, for as long as a test needs. */
 @Timeout(60)
-@Tag("member")
 class GracefulStopTest {
     private static final Duration BOUND = Duration.ofSeconds(30);
 

@@ -54,7 +54,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The differences from etcd that docs/compatibility.md and the tests' README list, and that no test of a single service shows on a member. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class KnownDifferencesTest {
     @TempDir
     Path directory;

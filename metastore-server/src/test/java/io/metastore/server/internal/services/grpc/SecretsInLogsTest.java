@@ -16,14 +16,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Read access to the log must not allow impersonating a user. */
 @Timeout(60)
-@Tag("member")
 class SecretsInLogsTest {
     @TempDir
     Path directory;

@@ -42,14 +42,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the effect of flags that no other test sets. */
 @Timeout(60)
-@Tag("member")
 class ServedFlagsTest {
     private static final int SETTINGS = 4;
     private static final int PING = 6;

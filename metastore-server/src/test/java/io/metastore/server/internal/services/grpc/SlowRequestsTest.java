@@ -25,14 +25,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 @Timeout(60)
-@Tag("member")
 class SlowRequestsTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
     private static final ByteString SECRET = ByteString.copyFromUtf8("secret");

@@ -28,7 +28,6 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import java.nio.file.Path;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,7 +35,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs worked examples of etcd's data model step by step against a fresh member, over gRPC. */
 @Timeout(60)
-@Tag("member")
 class WorkedVectorsTest {
     @TempDir
     Path directory;

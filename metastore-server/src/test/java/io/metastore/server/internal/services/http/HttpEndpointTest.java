@@ -23,14 +23,12 @@ import java.util.Map;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTTP endpoints on the client port, which also serves gRPC. */
 @Timeout(30)
-@Tag("member")
 class HttpEndpointTest {
     private static MetaStoreServer server;
 

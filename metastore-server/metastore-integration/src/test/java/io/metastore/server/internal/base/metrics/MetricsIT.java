@@ -25,13 +25,11 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the metrics of a real etcd and the packaged server after the same calls. */
-@Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class MetricsIT {
     /** Metrics that depend on time, the process, its IDs or the size of a snapshot. */

@@ -10,14 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Here because it needs members with different flags. */
 @Timeout(120)
-@Tag("member")
 class PeerRetentionIT {
     @Test
     void aFullMemberCompactsOnlyAsFarAsItsPeersAllow(@TempDir Path directory) throws Exception {

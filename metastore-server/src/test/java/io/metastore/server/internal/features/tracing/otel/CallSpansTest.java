@@ -67,7 +67,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,7 +75,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The spans of a member that has the application's OpenTelemetry. Each test has a trace of its own. */
 @Timeout(60)
-@Tag("member")
 class CallSpansTest {
     private static final String CALLER = "00f067aa0ba902b7";
     private static final String SECRET = "s3cr3t";

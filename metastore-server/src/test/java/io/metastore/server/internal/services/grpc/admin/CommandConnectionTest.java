@@ -37,7 +37,6 @@ import picocli.CommandLine.ParseResult;
 /** Connection flags and ETCDCTL_ variables of the subcommands, against a member with mutual TLS and auth. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class CommandConnectionTest {
     private static final String ROOT = "root:" + AuthFixture.ROOT_PASSWORD;
 

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The responses, errors and their order are those of etcd 3.7.3 for the same requests. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class DowngradeTest {
     @TempDir
     Path directory;

@@ -60,7 +60,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Maintenance.Snapshot as clients see it. */
 @Timeout(60)
 @Tag("long")
-@Tag("member")
 class SnapshotStreamTest {
     private static final int PART_BYTES = 256 << 10;
     private static final int KEYS = 100;

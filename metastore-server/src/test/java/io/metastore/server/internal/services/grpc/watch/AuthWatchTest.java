@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests watch permissions, which are checked at creation and whenever users or roles change. */
 @Timeout(60)
-@Tag("member")
 class AuthWatchTest {
     private EmbeddedMember member;
     private AuthFixture users;

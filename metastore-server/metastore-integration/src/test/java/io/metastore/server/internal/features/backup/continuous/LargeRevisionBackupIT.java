@@ -13,13 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands in the smallest memory budget on one revision that deletes {@code -Dbackup.keys} keys. */
-@Tag("compat")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class LargeRevisionBackupIT {
     private static final int KEYS = Integer.getInteger("backup.keys", 100_000);

@@ -320,7 +320,7 @@ public final class MetaStore implements AutoCloseable {
          * <p>Make the call on every member. Only the one with the lowest name reads the file, and the others copy its data.
          * Revisions and fencing tokens continue above those of the old cluster.
          *
-         * <p>If the continuous backup has later writes than the file, the members wait. To start from the older file, change
+         * <p>If the continuous backup has a later revision than the file, the members wait. To start from the older file, change
          * {@code --backup-dir}.
          *
          * @param backup a file from {@code admin().snapshot} or {@code etcdctl snapshot save}

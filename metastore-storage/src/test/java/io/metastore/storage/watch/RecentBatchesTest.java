@@ -11,7 +11,7 @@ class RecentBatchesTest {
 
     private void publish(int batches) {
         for (int i = 0; i < batches; i++, revision++) {
-            recent.add(new Batch(revision, revision + 1, List.of(), 10_000, List.of()));
+            recent.add(new Batch(revision, revision + 1, List.of(), 10_000, List.of(), false));
         }
     }
 

@@ -43,7 +43,7 @@ public final class AddressLimit extends ChannelInboundHandlerAdapter {
             InetAddress address = remote.getAddress();
             if (open.getOrDefault(address, 0) >= limit) {
                 rejected.rejected(
-                        connection, null, "its address has " + limit + " connections (--max-connections-per-address)");
+                        remote, "its address has " + limit + " connections (--max-connections-per-address)");
                 connection.unsafe().closeForcibly(); // it is not registered with an event loop yet
                 return;
             }

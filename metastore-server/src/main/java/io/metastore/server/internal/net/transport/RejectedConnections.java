@@ -49,7 +49,7 @@ public final class RejectedConnections {
         log(channel.remoteAddress(), handler, reason);
     }
 
-    /** Logs a connection that is rejected after its protocol was detected. */
+    /** Logs a connection that is rejected before or after the detection of its protocol. */
     public void rejected(@Nullable SocketAddress caller, String reason) {
         log(caller, null, reason);
     }

@@ -497,15 +497,6 @@
               <seed>${seed}</seed>
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
-            <!-- Only tests with @Execution(CONCURRENT) overlap. -->
-            <properties>
-              <configurationParameters>
-                junit.jupiter.execution.parallel.enabled = true
-                junit.jupiter.execution.parallel.config.strategy = fixed
-                junit.jupiter.execution.parallel.config.fixed.parallelism = 3
-                junit.jupiter.execution.parallel.config.fixed.max-pool-size = 4
-              </configurationParameters>
-            </properties>
           </configuration>
         </plugin>
         <plugin>

@@ -17,15 +17,12 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A first start that fails must not bootstrap a cluster: the next start uses the corrected flags. */
 @Timeout(120)
-@Execution(ExecutionMode.CONCURRENT)
 class FailedFirstStartTest {
     @TempDir
     Path directory;

@@ -20,14 +20,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Opens data directories and backups that releases wrote. {@code released/expected.txt} describes them. */
 @Timeout(120)
-@Execution(ExecutionMode.CONCURRENT)
 class ReleasedDataTest {
     @TempDir
     Path directory;

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** Validates documented commands without running them. Third-party programs, such as etcdctl, are not checked. */
 final class CommandChecker {
     /** Options of etcdctl and the JVM that the prose mentions without their program. */
-    private static final Set<String> EXTERNAL_FLAGS = Set.of("--learner", "--enable-native-access");
+    private static final Set<String> EXTERNAL_FLAGS = Set.of("--learner", "--enable-native-access", "--add-reads");
 
     private static final Pattern EXTERNAL_PROPERTY =
             Pattern.compile("skipTests|(surefire|failsafe|jazzer|com|sun)\\..*");

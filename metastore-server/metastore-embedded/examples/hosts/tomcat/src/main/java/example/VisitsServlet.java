@@ -7,12 +7,9 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.LockSupport;
 
 /** Counts visits in an embedded member, with both the in-process and the remote client. */
 public class VisitsServlet extends HttpServlet {
-    private final Semaphore seen = new Semaphore(0);
     private MetaStore store;
     private RemoteClient remote;
 
@@ -22,18 +19,13 @@ public class VisitsServlet extends HttpServlet {
                 .listen("http://127.0.0.1:0")
                 .start();
         remote = MetaStore.connect(store.clientEndpoints());
-        // The listener makes the JVM start the carriers and the timer of virtual threads, which outlive this application.
-        remote.watch("visits", event -> {
-            LockSupport.parkNanos(1_000_000);
-            seen.release();
-        });
+        remote.watch("visits", event -> {});
     }
 
     @Override
     protected void doGet(HttpServletRequest request, HttpServletResponse response) throws IOException {
         try (var lock = remote.lock("counter")) {
             remote.put("visits", request.getRemoteAddr());
-            seen.acquire();
             store.client().put("last-holder", String.valueOf(lock.fencingToken()));
             response.getWriter()
                     .print(store.client().get("visits").orElseThrow().version());

@@ -36,7 +36,7 @@ class CallerIsolationIT {
     }
 
     @Test
-    void slowListenersTakeNoPlatformThreads() throws Exception {
+    void slowListenersShareABoundedNumberOfThreads() throws Exception {
         try (TestCluster cluster = TestCluster.start(1)) {
             Set<Thread> threads = ConcurrentHashMap.newKeySet();
             CountDownLatch events = new CountDownLatch(1000);
@@ -48,24 +48,24 @@ class CallerIsolationIT {
 
             cluster.client().put("k", "");
             events.await();
+            assertThat(threads).hasSizeLessThanOrEqualTo(512);
+
+            threads.clear();
             watches.forEach(watch -> watch.whenClosed().thenRun(() -> work(threads, closings)));
             watches.forEach(Watch::close);
             closings.await();
-
-            assertThat(threads).allMatch(Thread::isVirtual);
+            assertThat(threads).hasSizeLessThanOrEqualTo(512);
         }
     }
 
     @Test
     void everyLossIsReportedAlthoughEachReportBlocks() throws Exception {
         try (TestCluster cluster = TestCluster.start(1)) {
-            Set<Thread> threads = ConcurrentHashMap.newKeySet();
             CountDownLatch reported = new CountDownLatch(600);
             Lease lease = cluster.client().grantLease(Duration.ofMinutes(5));
             List<CompletableFuture<Void>> reports = start(
                     600,
                     i -> lease.whenLost().thenRun(() -> {
-                        threads.add(Thread.currentThread());
                         reported.countDown();
                         Uninterruptibles.awaitUninterruptibly(reported);
                     }));
@@ -74,12 +74,11 @@ class CallerIsolationIT {
 
             reported.await();
             reports.forEach(CompletableFuture::join);
-            assertThat(threads).filteredOn(thread -> !thread.isVirtual()).hasSizeLessThanOrEqualTo(512);
         }
     }
 
     @Test
-    void listenerHasTheClassLoaderOfTheClientsCreatorAndNoThreadLocalOfACaller() throws Exception {
+    void listenersAndCallbacksHaveTheClassLoaderOfTheClientsCreatorAndNoThreadLocalOfACaller() throws Exception {
         InheritableThreadLocal<String> request = new InheritableThreadLocal<>();
         Thread test = Thread.currentThread();
         ClassLoader original = test.getContextClassLoader();
@@ -90,12 +89,19 @@ class CallerIsolationIT {
             request.set("secret");
             Watch watch = store.client().watch("k", event -> {});
             BlockingQueue<List<Object>> inherited = new LinkedBlockingQueue<>();
-            watch.whenClosed()
-                    .thenRun(() -> inherited.add(
-                            Arrays.asList(Thread.currentThread().getContextClassLoader(), request.get())));
+            Runnable report = () -> {
+                if (!Thread.currentThread().equals(test)) {
+                    inherited.add(Arrays.asList(Thread.currentThread().getContextClassLoader(), request.get()));
+                }
+            };
 
+            watch.whenClosed().thenRun(report);
             watch.close();
+            assertThat(inherited.take()).containsExactly(application, null);
 
+            while (inherited.isEmpty()) { // the caller runs the callback of a complete future itself
+                store.client().async().get("k").thenRun(report).join();
+            }
             assertThat(inherited.take()).containsExactly(application, null);
         } finally {
             test.setContextClassLoader(original);
@@ -104,10 +110,10 @@ class CallerIsolationIT {
     }
 
     @Test
-    void lockPassesOnAndItsLossIsReportedWhileManyListenersAreBlocked() throws Exception {
+    void lockPassesOnAndItsLossIsReportedWhileAllListenerThreadsAreBlocked() throws Exception {
         try (TestCluster cluster = TestCluster.start(1)) {
             MetaStoreClient client = cluster.client();
-            CountDownLatch blocked = new CountDownLatch(600);
+            CountDownLatch blocked = new CountDownLatch(512);
             CountDownLatch released = new CountDownLatch(1);
             start(
                             600,

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -118,24 +119,24 @@ class ClientLoadIT {
     }
 
     @Test
-    void listenersThatBlockOrHoldEveryCarrierDelayNoRenewalNoReportOfALossAndNoClose() throws Exception {
+    void listenersThatBlockOrComputeDelayNoRenewalNoReportOfALossAndNoClose() throws Exception {
         Duration ttl = Duration.ofSeconds(4);
-        int carriers = Runtime.getRuntime().availableProcessors();
-        CountDownLatch blocking = new CountDownLatch(1000);
-        CountDownLatch computing = new CountDownLatch(carriers);
+        int cores = Runtime.getRuntime().availableProcessors();
+        CountDownLatch blocking = new CountDownLatch(400);
+        CountDownLatch computing = new CountDownLatch(cores);
         CompletableFuture<Void> done = new CompletableFuture<>();
         try (TestCluster cluster = TestCluster.builder().auth(true).start();
                 RemoteClient remote = MetaStore.remote(cluster.clientEndpoints())
                         .credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD)
                         .connect()) {
             all(
-                    1000,
+                    400,
                     i -> remote.async().watch("block", event -> {
                         blocking.countDown();
                         done.join();
                     }));
             all(
-                    2 * carriers,
+                    2 * cores,
                     i -> remote.async().watch("compute", event -> {
                         computing.countDown();
                         while (!done.isDone()) {
@@ -146,7 +147,6 @@ class ClientLoadIT {
             blocking.await();
             remote.put("compute", "");
             computing.await();
-            Thread starved = Thread.startVirtualThread(() -> {});
 
             // Each of these clients must still log in.
             Supplier<Credentials> root = () -> new Credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD);
@@ -164,9 +164,45 @@ class ClientLoadIT {
                 loss.get();
             }
             remote.close();
-            assertThat(starved.isAlive()).isTrue();
         } finally {
             done.complete(null);
+        }
+    }
+
+    /** On virtual threads, a caller that waits for one of the client's locks would lose its carrier, and block the next waiters. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void listenersAndCallbacksThatCallTheClientAndComputeDelayNoRenewalAndNoReportOfALoss(boolean isRemote)
+            throws Exception {
+        Duration ttl = Duration.ofSeconds(4);
+        int cores = Runtime.getRuntime().availableProcessors();
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        try (MetaStore store = start();
+                RemoteClient remote = MetaStore.connect(store.clientEndpoints())) {
+            MetaStoreClient client = isRemote ? remote : store.client();
+            Runnable work = () -> {
+                for (int i = 0; i < 1000; i++) {
+                    client.async().put("k", "");
+                }
+                while (!done.isDone()) {
+                    Thread.onSpinWait();
+                }
+            };
+            all(2 * cores, i -> client.async().watch("work", event -> work.run()));
+            Lock lock = client.withLockTtl(ttl).lock("lock");
+            CompletableFuture<Void> lost = lock.whenLost();
+            CompletableFuture<Void> expired =
+                    client.grantLease(ttl.plusSeconds(2)).whenLost();
+            try {
+                client.async().put("work", "").thenRun(work);
+
+                expired.get(30, TimeUnit.SECONDS);
+                assertThat(lock.isHeld()).isTrue();
+                client.deletePrefix("lock/");
+                lost.get(30, TimeUnit.SECONDS);
+            } finally {
+                done.complete(null);
+            }
         }
     }
 

@@ -18,12 +18,19 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor.AbortPolicy;
+import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
+/**
+ * The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand.
+ *
+ * <p>Application code never runs on a virtual thread. It shares locks with renewals: in this client, gRPC, an embedded member and
+ * the logger. If such a lock wakes a virtual thread while other listeners compute on every carrier, all later waiters stall.
+ */
 public final class ClientRuntime implements AutoCloseable {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(1);
@@ -35,24 +42,26 @@ public final class ClientRuntime implements AutoCloseable {
     public static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
     /** Runs renewals, retries and timeouts, and never application code. */
-    private final CallTimer timer = new CallTimer(threads(Thread.ofPlatform().daemon(), "timer"));
+    private final CallTimer timer = new CallTimer(daemons("timer"));
     /** Has at most one task for each watch stream, and never runs application code. */
-    private final ExecutorService streams =
-            Executors.newCachedThreadPool(threads(Thread.ofPlatform().daemon(), "stream"));
-    /** Reports watch events, acquired locks and connection states. */
-    private final ExecutorService listeners =
-            Executors.newThreadPerTaskExecutor(threads(Thread.ofVirtual(), "listener"));
-    /** Completes the futures of asynchronous calls. */
-    private final ExecutorService callbacks =
-            Executors.newThreadPerTaskExecutor(threads(Thread.ofVirtual(), "callback"));
-    /** Platform threads, because the JVM does not preempt a virtual thread, and listeners that compute can hold every carrier. */
+    private final ExecutorService streams = Executors.newCachedThreadPool(daemons("stream"));
+    /** Reports acquired locks, closed watches and connection states. */
+    private final ExecutorService listeners = new ListenerPool(daemons("listener"), timer, new AbortPolicy());
+
+    private final ExecutorService watchListeners = new ListenerPool(daemons("watch"), timer, new DiscardPolicy());
+    /** Runs callbacks while all threads of their own pool are blocked. */
+    private final ExecutorService overflow =
+            new ListenerPool(daemons("callback"), timer, (task, stopped) -> task.run());
+
+    private final ExecutorService callbacks = new CallbackPool(THREAD_PREFIX + "callback", timer, overflow);
+    /** Starts a thread at once, where the other pools first wait for a busy one. */
     private final ExecutorService urgent = new ThreadPoolExecutor(
             0,
             MAX_URGENT_THREADS,
             10,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
-            threads(Thread.ofPlatform().daemon(), "urgent"),
+            daemons("urgent"),
             (task, fullOrClosed) -> runListener(task));
 
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
@@ -107,6 +116,10 @@ public final class ClientRuntime implements AutoCloseable {
 
     public QueuedEvents queuedEvents() {
         return queuedEvents;
+    }
+
+    public Executor watchListeners() {
+        return watchListeners;
     }
 
     public ScanOrigins scanOrigins() {
@@ -208,7 +221,7 @@ public final class ClientRuntime implements AutoCloseable {
         abortAll();
         timer.close();
         revocations.forEach(revocation -> revocation.complete(null));
-        List.of(streams, urgent, listeners, callbacks).forEach(ExecutorService::shutdown);
+        List.of(streams, urgent, watchListeners, listeners, callbacks, overflow).forEach(ExecutorService::shutdown);
     }
 
     /**
@@ -222,7 +235,8 @@ public final class ClientRuntime implements AutoCloseable {
             return; // a listener must not wait for itself
         }
         long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
-        for (ExecutorService pool : List.of(timer.executor(), streams, urgent, listeners, callbacks)) {
+        for (ExecutorService pool :
+                List.of(timer.executor(), streams, urgent, watchListeners, listeners, callbacks, overflow)) {
             var _ = Uninterruptibles.awaitTerminationUninterruptibly(
                     pool, deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
         }
@@ -233,9 +247,11 @@ public final class ClientRuntime implements AutoCloseable {
     }
 
     /** The threads inherit nothing from the thread that happens to start them, which can be any caller. */
-    private static ThreadFactory threads(Thread.Builder kind, String role) {
+    private static ThreadFactory daemons(String role) {
         ClassLoader application = Thread.currentThread().getContextClassLoader();
-        ThreadFactory factory = kind.name(THREAD_PREFIX + role)
+        ThreadFactory factory = Thread.ofPlatform()
+                .daemon()
+                .name(THREAD_PREFIX + role)
                 .inheritInheritableThreadLocals(false)
                 .factory();
         return task -> {

@@ -118,7 +118,7 @@ public final class ResumingWatch implements Watch, Futures.Releasable {
         this.cursor = new WatchCursor(
                 fromRevision, rpc.runtime().scanOrigins().clusterOf(keys.range().build(), fromRevision - 1));
         this.listener = listener;
-        // Each batch is a new task, so that busy watches cannot keep all carrier threads.
+        // Each batch queues for a thread again, so that busy watches cannot keep all threads.
         ExecutionSequencer inOrder = ExecutionSequencer.create();
         this.deliveries = task -> {
             var _ = inOrder.submit(Executors.callable(task), threads);

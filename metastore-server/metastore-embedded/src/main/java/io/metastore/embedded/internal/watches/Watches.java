@@ -46,7 +46,13 @@ public record Watches(KvCalls kv, WatchGroups groups) {
     private CompletableFuture<Watch> start(
             Keys keys, long fromRevision, Payload payload, ResumingWatch.Listener listener) {
         return new ResumingWatch(
-                        kv.rpc(), groups, keys, fromRevision, payload, kv.rpc().runtime()::runListener, listener)
+                        kv.rpc(),
+                        groups,
+                        keys,
+                        fromRevision,
+                        payload,
+                        kv.rpc().runtime().watchListeners(),
+                        listener)
                 .start();
     }
 

@@ -90,7 +90,7 @@ public final class LogLocation {
      */
     void requireOwn() throws IOException, StartException {
         Owner owner = owner().orElse(null);
-        if (owner != null && isLogIn(new LogLocation(owner.member).log) && !Files.isSameFile(owner.member, member)) {
+        if (owner != null && isLogIn(new LogLocation(owner.member).log) && !isThisMember(owner)) {
             throw linkedCopy(owner, "If this directory replaces the original, rename the original");
         }
     }
@@ -102,12 +102,17 @@ public final class LogLocation {
     public void requireOwnToForce() throws StartException {
         try {
             Owner owner = owner().orElse(null);
-            if (owner != null && isLogIn(owner.log) && !owner.member.equals(member.toRealPath())) {
+            if (owner != null && isLogIn(owner.log) && !isThisMember(owner)) {
                 throw linkedCopy(owner, "If this directory is the original, delete " + owner.log.resolve(OWNER));
             }
         } catch (IOException failure) {
             throw unusable(failure);
         }
+    }
+
+    /** A link at the owner's path may lead here. */
+    private boolean isThisMember(Owner owner) throws IOException {
+        return Files.exists(owner.member) && Files.isSameFile(owner.member, member);
     }
 
     private StartException linkedCopy(Owner owner, String otherwise) throws IOException {

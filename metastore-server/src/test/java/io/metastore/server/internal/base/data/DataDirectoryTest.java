@@ -274,6 +274,23 @@ class DataDirectoryTest {
         new LogLocation(Files.move(aside, data).resolve("member")).requireOwnToForce();
     }
 
+    @Test
+    void aMovedDirectoryCanBeForcedIfALinkLeadsToItOrItsOwnerFileIsDeleted() throws Exception {
+        Path data = directory.resolve("data");
+        openWithLog(data, Optional.of(directory.resolve("disk")));
+        Path owner = directory.resolve("disk/7/owner").toRealPath();
+        Path moved = Files.move(data, directory.resolve("moved"));
+        LogLocation location = new LogLocation(moved.resolve("member"));
+
+        Files.createSymbolicLink(data, moved);
+        location.requireOwnToForce();
+
+        Files.delete(data);
+        assertThatThrownBy(location::requireOwnToForce).hasMessageEndingWith("is the original, delete " + owner);
+        Files.delete(owner);
+        location.requireOwnToForce();
+    }
+
     private Path copyLinkedTo(Path log) throws Exception {
         Path copy = directory.resolve("copy");
         Files.createSymbolicLink(

@@ -35,8 +35,8 @@ final class FramedStream extends ChannelInboundHandlerAdapter implements PeerStr
                     + " A proxy between members must forward TCP or HTTP/2 (gRPC)");
 
     static final Status NO_SECRET = Status.UNAVAILABLE.withDescription(
-            "the peer does not complete the TLS handshake; it is stopping, has no peer secret, or is behind a proxy that does not"
-                    + " forward TCP. Restart the members that lack the secret with it, one at a time, and keep their data");
+            "the peer does not complete the TLS handshake; it is starting or stopping, has no peer secret, or is behind a proxy that"
+                    + " does not forward TCP. If members lack the secret, restart them with it, one at a time, and keep their data");
 
     private final PeerLoop loop;
     private final int maxMessageBytes;

@@ -93,7 +93,10 @@ class PeerSecretTest {
 
         assertThat(wrong.poll(member)).singleElement().asString().contains("another peer secret");
         assertThat(without.poll(member)).singleElement().asString().contains("the same --peer-secret-file");
-        assertThat(member.poll(without)).singleElement().asString().contains("has no peer secret", "one at a time");
+        assertThat(member.poll(without))
+                .singleElement()
+                .asString()
+                .contains("has no peer secret", "If members lack the secret", "one at a time");
         ManagedChannel grpc = without.dialer.channelTo(member.url).build();
         try {
             assertThatThrownBy(() -> PeerGrpc.newBlockingStub(grpc).members(MembersRequest.getDefaultInstance()))

@@ -53,6 +53,9 @@ final class InspectCommand {
         if (claim != null && claim.history().getForcedFrom() != 0) {
             fields.put("forced from", Long.toHexString(claim.history().getForcedFrom()));
         }
+        if (member.digest() != 0) {
+            fields.put("digest", Long.toHexString(member.digest()));
+        }
         fields.put("term", member.term());
         fields.put("last index", member.lastIndex());
         fields.put("applied index", member.appliedIndex());

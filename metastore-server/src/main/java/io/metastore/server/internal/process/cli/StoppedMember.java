@@ -6,6 +6,7 @@ import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.StopMark;
+import io.metastore.server.internal.features.backup.Origin;
 import io.metastore.server.internal.member.timeline.TimelineFile;
 import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.server.internal.replication.Applier;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name empty if the stored state does not list the member yet
  * @param history null below feature level 4, and in a restored directory before its first start
+ * @param digest of the snapshot from which it was restored together with other members, or 0
  * @param term the term of the entry at {@code lastIndex}
  * @param lastIndex the last entry of the log or snapshot, whether or not it is committed
  * @param appliedIndex the last entry that the stored state includes
@@ -45,6 +47,7 @@ record StoppedMember(
         Identity identity,
         String name,
         @Nullable TimelineClaim history,
+        long digest,
         long term,
         long lastIndex,
         long appliedIndex,
@@ -80,6 +83,7 @@ record StoppedMember(
                     stored.identity(),
                     members.find(id).map(Member::name).orElse(""),
                     stored.format() < FeatureLevel.HISTORY_IDENTITY ? null : historyOf(member, members),
+                    Origin.digestIn(member),
                     raft.lastTerm(),
                     raft.lastIndex(),
                     applied,

@@ -15,6 +15,8 @@ import io.metastore.api.rpc.StatusResponse;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.base.files.FileTrees;
+import io.metastore.server.internal.features.backup.Origin;
+import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -103,6 +105,16 @@ class InspectCommandTest {
 
         JsonObject after = json();
         assertThat(after.get("forced_from")).isEqualTo(before.get("history")).isNotEqualTo(after.get("history"));
+    }
+
+    @Test
+    void restoredMemberNamesTheDigestOfItsSnapshot() throws Exception {
+        write(1, StorageEngine.ROCKSDB, Map.of());
+
+        new Marker(Map.of("digest", 0xf00000000000cafeL)).write(Origin.fileIn(data.resolve("member")));
+
+        assertThat(run(0)).contains("digest:        f00000000000cafe\n");
+        assertThat(json().get("digest").getAsString()).isEqualTo("f00000000000cafe");
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.metastore.server.config.value;
 
-import com.google.common.net.InetAddresses;
 import java.net.URI;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -22,12 +21,5 @@ public record HostPort(String host, int port) {
             return Optional.empty();
         }
         return Optional.of(new HostPort(parts.group(1), Integer.parseInt(parts.group(2))));
-    }
-
-    /** Looks up no name, because its address can change. */
-    public boolean isLoopback() {
-        return host.equalsIgnoreCase("localhost")
-                || (InetAddresses.isUriInetAddress(host)
-                        && InetAddresses.forUriString(host).isLoopbackAddress());
     }
 }

@@ -67,7 +67,9 @@ func (t *target) coordinationRows() ([]row, error) {
 }
 
 func (t *target) largeValueRows() ([]row, error) {
-	const keys, size = 40, 1_000_000
+	keys, size := t.sizes.largeKeys, t.sizes.largeBytes
+	emit("large-values-keys", float64(keys))
+	emit("large-values-value-bytes", float64(size))
 	key := func(n int) string { return fmt.Sprint("/large/", n%keys) }
 	value := randomLetters(size)
 	put := func(n int) error { return errorOf(t.client.Put(t.ctx, key(n), value)) }
@@ -86,7 +88,11 @@ func (t *target) largeValueRows() ([]row, error) {
 }
 
 func (t *target) bulkRows() ([]row, error) {
-	const keys, size, gets = 30_000, 2000, 100
+	const gets = 100
+	keys, size := t.sizes.bulkKeys, t.sizes.bulkBytes
+	emit("bulk-keys", float64(keys))
+	emit("bulk-value-bytes", float64(size))
+	emit("bulk-leased-keys", float64(t.sizes.leasedKeys))
 	pods := registry{client: t.client, pods: keys, podBytes: size}
 	listKeys := func(int) error {
 		response, err := t.client.Get(t.ctx, podPrefix, clientv3.WithPrefix(), clientv3.WithKeysOnly())
@@ -130,7 +136,7 @@ func (t *target) bulkRows() ([]row, error) {
 
 // fillAndRevoke attaches keys to a lease, revokes it, and waits for the events.
 func (t *target) fillAndRevoke(int) error {
-	const keys = 5000
+	keys := t.sizes.leasedKeys
 	lease, err := t.client.Grant(t.ctx, rowLeaseSeconds)
 	if err != nil {
 		return err

@@ -32,6 +32,41 @@ func TestInvalidOptionsAreRefused(t *testing.T) {
 	}
 }
 
+func TestRowsChooseTheirGroups(t *testing.T) {
+	for arguments, expected := range map[string]string{
+		"":                                    "gateway,probes,coordination,large-values,bulk",
+		"--groups=probes":                     "probes",
+		"--rows=hash,large-get,snapshot":      "large-values,bulk",
+		"--groups=bulk --rows=hash,large-get": "bulk",
+		"--groups=probes --rows=hash":         "",
+	} {
+		o := newOptions(commands[1])
+		if err := o.parse(strings.Fields(arguments)); err != nil {
+			t.Fatal(err)
+		}
+		var names []string
+		for _, group := range chosenGroups(o) {
+			names = append(names, group.name)
+		}
+		if actual := strings.Join(names, ","); actual != expected {
+			t.Errorf("%q chooses %s, not %s", arguments, actual, expected)
+		}
+	}
+}
+
+func TestEachSeedRepeatsItsOwnSizesWithinTheRequestLimit(t *testing.T) {
+	const maxRequestBytes = 3 << 19
+	seen := map[sizes]bool{}
+	for seed := range 1000 {
+		s := sizesOf(seed)
+		if seen[s] || s != sizesOf(seed) || min(s.largeKeys, s.bulkKeys, s.leasedKeys) < 1 ||
+			max(s.largeBytes, 50*s.bulkBytes) > maxRequestBytes {
+			t.Errorf("seed %d has %+v", seed, s)
+		}
+		seen[s] = true
+	}
+}
+
 func TestRatioDividesTheMedians(t *testing.T) {
 	r := record{names: []string{"puts", "errors"}, Rounds: map[string][]figures{
 		metastoreName: {{"puts": 758, "errors": 0}, {"puts": 1094}, {"puts": 771}},

@@ -25,11 +25,15 @@ func sampleUsage(c *cluster) usage {
 	size := float64(len(c.members))
 	for _, m := range c.members {
 		pid := m.process.Pid
-		ticks := procField(pid, "stat", ")", 11) + procField(pid, "stat", ")", 12) // user and system time
-		u.cpuMillis += ticks * cpuMillisPerTick / size
+		u.cpuMillis += cpuMillisOf(pid) / size
 		u.rssMiB += procField(pid, "status", "VmRSS:", 0) / 1024 / size
 	}
 	return u
+}
+
+// cpuMillisOf returns the user and system time of a process.
+func cpuMillisOf(pid int) float64 {
+	return (procField(pid, "stat", ")", 11) + procField(pid, "stat", ")", 12)) * cpuMillisPerTick
 }
 
 func (u usage) emitSince(before usage, phase string) {

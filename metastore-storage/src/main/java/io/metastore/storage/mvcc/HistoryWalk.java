@@ -6,15 +6,18 @@ import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.Meta;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
-import java.nio.ByteBuffer;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over all stored changes in revision order, in etcd's key and value format. It releases
  * its cursor periodically and on request, so that it does not block others. Not thread-safe.
- * <p>There may be millions of records, so it minimizes engine calls and allocates nothing per
- * record: each is read into a reused array, and its revision comes from its header.
+ * <p>There may be millions of records, so it minimizes engine calls and copies:
+ * each is read into a reused array, and its revision comes from its header.
  */
 public final class HistoryWalk implements AutoCloseable {
     /** Length of the longest {@link #revisionKey}. */
@@ -25,6 +28,8 @@ public final class HistoryWalk implements AutoCloseable {
      */
     private static final int RECORDS_BETWEEN_PAUSES = 1 << 14;
 
+    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
     private final EngineReader engine;
     private final long firstRevision;
     private final byte @Nullable [] endKey;
@@ -33,12 +38,8 @@ public final class HistoryWalk implements AutoCloseable {
     private @Nullable Cursor cursor;
     private int sincePause;
 
-    // The current record.
-    private boolean started;
-    private long main;
-    private long sub;
-    private boolean tombstone;
-    private int keyValueLength;
+    /** Null before the first record. */
+    private @Nullable RecordHeader header;
 
     private final byte[] keyOfLive = new byte[LONGEST_KEY_BYTES - 1];
     private final byte[] keyOfTombstone = new byte[LONGEST_KEY_BYTES];
@@ -84,13 +85,13 @@ public final class HistoryWalk implements AutoCloseable {
             stored = new byte[Math.max(storedLength, 2 * stored.length)];
             storedLength = open.peekValue(stored);
         }
-        RecordHeader record = RecordHeader.decode(stored, storedLength);
-        main = record.main();
-        sub = record.sub();
-        tombstone = record.tombstone();
-        keyValueLength = record.keyValueBytes();
-        started = true;
+        header = RecordHeader.decode(stored, storedLength);
         return true;
+    }
+
+    /** The header of the current record. */
+    public RecordHeader header() {
+        return Objects.requireNonNull(header);
     }
 
     /**
@@ -98,22 +99,24 @@ public final class HistoryWalk implements AutoCloseable {
      * next record.
      */
     public byte[] revisionKey() {
-        byte[] key = tombstone ? keyOfTombstone : keyOfLive;
-        ByteBuffer revision = ByteBuffer.wrap(key);
-        revision.putLong(main).put((byte) '_').putLong(sub);
-        if (tombstone) {
-            revision.put((byte) 't');
+        RecordHeader record = header();
+        byte[] key = record.tombstone() ? keyOfTombstone : keyOfLive;
+        LONG.set(key, 0, record.main());
+        key[Long.BYTES] = '_';
+        LONG.set(key, Long.BYTES + 1, record.sub());
+        if (record.tombstone()) {
+            key[LONGEST_KEY_BYTES - 1] = 't';
         }
         return key;
     }
 
     /** The main revision of the current record. */
     public long revision() {
-        return main;
+        return header().main();
     }
 
     public boolean isTombstone() {
-        return tombstone;
+        return header().tombstone();
     }
 
     /** An array that holds the marshaled KeyValue from {@link #keyValueStart} on, until the next record. */
@@ -122,11 +125,11 @@ public final class HistoryWalk implements AutoCloseable {
     }
 
     public int keyValueStart() {
-        return storedLength - keyValueLength;
+        return storedLength - keyValueLength();
     }
 
     public int keyValueLength() {
-        return keyValueLength;
+        return header().keyValueBytes();
     }
 
     /**
@@ -146,10 +149,10 @@ public final class HistoryWalk implements AutoCloseable {
     }
 
     private byte[] resumeKey() {
-        if (!started) {
+        if (header == null) {
             return History.key(firstRevision, 0);
         }
-        byte[] key = History.key(main, sub);
+        byte[] key = History.key(header.main(), header.sub());
         return Arrays.copyOf(key, key.length + 1);
     }
 }

@@ -231,7 +231,7 @@ final class KvHasher {
             long bytes = 0;
             while (walk.next()) {
                 checkAbort.run();
-                visitor.accept(walk, RecordHeader.decode(walk.stored(), walk.keyValueStart() + walk.keyValueLength()));
+                visitor.accept(walk, walk.header());
                 bytes += walk.keyValueLength();
                 if (bytes >= BYTES_PER_CURSOR) {
                     bytes = 0;

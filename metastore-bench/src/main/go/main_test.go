@@ -8,13 +8,14 @@ import (
 
 func TestPhasesBringWhatTheyNeedInOrder(t *testing.T) {
 	for chosen, expected := range map[string]string{
-		"peak":           "peak",
-		"list,idle":      "idle,load,list",
-		"warm":           "load,steady,age,warm",
-		"crowded,age":    "load,steady,age,crowded",
-		"walk,steady":    "fill,steady,walk",
-		"elections":      "leader-kill,leader-freeze,leader-stop,move-leader",
-		"writes,restart": "load,restart,writes",
+		"peak":              "peak",
+		"peak,first-minute": "first-minute,peak",
+		"list,idle":         "idle,load,list",
+		"warm":              "load,steady,age,warm",
+		"crowded,age":       "load,steady,age,crowded",
+		"walk,steady":       "fill,steady,walk",
+		"elections":         "leader-kill,leader-freeze,leader-stop,move-leader",
+		"writes,restart":    "load,restart,writes",
 	} {
 		if actual := strings.Join(selectPhases(strings.Split(chosen, ",")), ","); actual != expected {
 			t.Errorf("%s selects %s, not %s", chosen, actual, expected)

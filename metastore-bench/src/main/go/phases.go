@@ -12,6 +12,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
+const peakSeconds = 10
+
 // round runs phases on one cluster. README.md describes them.
 type round struct {
 	registry
@@ -41,7 +43,7 @@ func runRound(t *testbed, o options) error {
 	r.pods, r.podBytes = r.count(o.number("objects")), o.number("size")
 	command, names := o.server, selectPhases(o.names("phases"))
 	bytes := int64(o.number("objects")) * int64(r.podBytes)
-	if slices.Contains(names, "fill") {
+	if slices.Contains(names, "fill") || slices.Contains(names, "first-minute") {
 		command = withQuota(command, bytes)
 	}
 	c, err := newCluster(t, "m", r.size, command)
@@ -59,7 +61,7 @@ func runRound(t *testbed, o options) error {
 	defer client.Close()
 	r.cluster, r.client = c, client
 	phases := map[string]func() error{
-		"pause": r.pause, "idle": r.idle, "first-calls": r.firstCalls, "load": r.load,
+		"pause": r.pause, "idle": r.idle, "first-calls": r.firstCalls, "first-minute": r.firstMinute, "load": r.load,
 		"steady": r.steady, "age": r.age, "warm": r.warm, "list": r.list,
 		"connect": r.connect, "peak": r.peak, "restart": r.restart, "failover": r.failover,
 		"scans": r.scans, "lists": r.lists, "writes": r.writes, "reconnect": r.reconnect,
@@ -126,6 +128,17 @@ func (r *round) firstCalls() error {
 	return err
 }
 
+// firstMinute saturates a new cluster. Its figures include all compilation of a JVM, and a later peak finds it warm.
+func (r *round) firstMinute() error {
+	before := sampleUsage(r.cluster)
+	updates, err := r.updateAtPeak(60)
+	if err == nil {
+		emit("first-minute-updates", updates)
+		r.emitCPUPerUpdate("first-minute", before, updates)
+	}
+	return err
+}
+
 func (r *round) load() error {
 	return emitMean("load-ms", 1, func() error {
 		_, err := closedLoop(16, func(n int) bool { return n < r.pods }, r.create)
@@ -172,12 +185,10 @@ func (r *round) connect() error {
 
 func (r *round) peak() error {
 	threads, before := sampleThreads(r.cluster), sampleUsage(r.cluster)
-	rate, err := r.peakRate()
+	updates, err := r.updateAtPeak(peakSeconds)
 	if err == nil {
-		after := sampleUsage(r.cluster)
-		updates := rate * after.at.Sub(before.at).Seconds()
-		emit("peak-updates-per-s", rate)
-		emit("peak-cpu-per-update-us", (after.cpuMillis-before.cpuMillis)*float64(r.size)*1000/updates)
+		emit("peak-updates-per-s", updates/time.Since(before.at).Seconds())
+		r.emitCPUPerUpdate("peak", before, updates)
 		sampleThreads(r.cluster).emitBusiest(threads, "peak", updates)
 	}
 	return err
@@ -185,8 +196,20 @@ func (r *round) peak() error {
 
 func (r *round) peakRate() (float64, error) {
 	start := time.Now()
-	updates, err := closedLoop(200, func(n int) bool { return n == 0 || time.Since(start) < r.seconds(10) }, r.update)
-	return float64(updates) / time.Since(start).Seconds(), err
+	updates, err := r.updateAtPeak(peakSeconds)
+	return updates / time.Since(start).Seconds(), err
+}
+
+// updateAtPeak keeps 200 updates in flight, and returns how many succeeded.
+func (r *round) updateAtPeak(seconds int) (float64, error) {
+	start := time.Now()
+	updates, err := closedLoop(200, func(n int) bool { return n == 0 || time.Since(start) < r.seconds(seconds) }, r.update)
+	return float64(updates), err
+}
+
+// emitCPUPerUpdate emits the sum over all members.
+func (r *round) emitCPUPerUpdate(phase string, before usage, updates float64) {
+	emit(phase+"-cpu-per-update-us", (sampleUsage(r.cluster).cpuMillis-before.cpuMillis)*float64(r.size)*1000/updates)
 }
 
 // restart counts failed updates and tolerates them: the client cannot retry a write that a stopping member has received.

@@ -17,8 +17,8 @@ var (
 		"footprint", "walk", "keys", "hash", "small-compaction", "hash-amid-compactions", "reboot", "churn", "replace",
 	}
 	phaseOrder = slices.Concat([]string{
-		"pause", "idle", "first-calls", "load", "fill", "steady", "age", "warm", "crowded", "soak", "list", "connect", "peak",
-		"restart", "slow-disk", "failover",
+		"pause", "idle", "first-calls", "first-minute", "load", "fill", "steady", "age", "warm", "crowded", "soak", "list",
+		"connect", "peak", "restart", "slow-disk", "failover",
 	}, electionPhases, heavyPhases, largePhases)
 	phaseGroups = map[string][]string{
 		"elections": electionPhases, "heavy": heavyPhases, "large": largePhases, "all": slices.Concat(basicPhases, heavyPhases),

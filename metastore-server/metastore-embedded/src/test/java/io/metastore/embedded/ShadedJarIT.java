@@ -72,14 +72,14 @@ class ShadedJarIT {
     }
 
     @Test
-    void memberWithoutPortsLoadsNoNativeTransportAndCausesNoWarning(@TempDir Path home) throws Exception {
+    void memberWithoutPortsLoadsNoNativeTransportOrBufferPoolAndCausesNoWarning(@TempDir Path home) throws Exception {
         Path output = home.resolve("output");
         run(home, output, "-Xlog:class+load:file=classes", PortlessHost.class.getName());
 
         assertThat(output).content().contains("changed: greeting").doesNotContain("WARNING");
         assertThat(Files.readAllLines(home.resolve("classes")))
                 .anyMatch(line -> line.contains("GrpcServer"))
-                .filteredOn(line -> line.matches(".*\\.(Epoll|OpenSsl|NativeLibraryLoader) .*"))
+                .filteredOn(line -> line.matches(".*\\.(Epoll|OpenSsl|NativeLibraryLoader|PoolChunkList) .*"))
                 .isEmpty();
     }
 

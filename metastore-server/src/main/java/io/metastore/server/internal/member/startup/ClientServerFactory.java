@@ -210,7 +210,7 @@ final class ClientServerFactory {
                 config.bounds().connectionsPerAddress(),
                 inProcessName,
                 loops,
-                NetworkBuffers.of(memory.directBytes(), loops),
+                () -> NetworkBuffers.of(memory.directBytes(), loops),
                 Services.transportLimitBytes(config),
                 new Admission(account, Services.sizeLimit(config)),
                 config.maxConcurrentStreams(),

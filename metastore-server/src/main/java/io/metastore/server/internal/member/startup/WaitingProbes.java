@@ -29,7 +29,7 @@ final class WaitingProbes implements AutoCloseable {
                 config.bounds().connectionsPerAddress(),
                 "",
                 1,
-                UnpooledByteBufAllocator.DEFAULT,
+                () -> UnpooledByteBufAllocator.DEFAULT,
                 Services.transportLimitBytes(config),
                 new Admission(new MemoryAccount(MemoryBudget.of(config).clientBytes()), Services.sizeLimit(config)),
                 config.maxConcurrentStreams(),

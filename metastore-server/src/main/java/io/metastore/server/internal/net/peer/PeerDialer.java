@@ -6,6 +6,8 @@ import io.metastore.internal.remote.HostLookup;
 import io.metastore.server.config.value.HostPort;
 import io.metastore.server.internal.net.tls.PeerClientTls;
 import io.metastore.server.internal.net.tls.SecretTls;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslHandler;
@@ -86,9 +88,9 @@ public final class PeerDialer {
                 List<InetAddress> addresses = List.of(InetAddress.getAllByName(target.host()));
                 SecretTls shared = protocol == Protocol.SECRET ? secret : null;
                 SslHandler handler = shared != null
-                        ? shared.newClientHandler(PeerLoop.BUFFERS)
+                        ? shared.newClientHandler(Attempt.BUFFERS)
                         : "https".equals(url.getScheme())
-                                ? tls.newHandler(PeerLoop.BUFFERS, target.host(), target.port())
+                                ? tls.newHandler(Attempt.BUFFERS, target.host(), target.port())
                                 : null;
                 loop.execute(new Attempt(
                         target,
@@ -118,6 +120,9 @@ public final class PeerDialer {
             PeerLoop loop,
             Consumer<Channel> connected,
             Consumer<Throwable> failed) {
+        /** Pooled like gRPC's allocator, so that the JIT compiles only one kind of buffer. One arena of 512 KiB chunks. */
+        static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(true, 1, 1, 8192, 6, 64, 16, false);
+
         void tryNext() {
             Channel channel;
             try {
@@ -127,7 +132,7 @@ public final class PeerDialer {
                 return;
             }
             channel.config()
-                    .setAllocator(PeerLoop.BUFFERS)
+                    .setAllocator(BUFFERS)
                     .setConnectTimeoutMillis(PeerStream.CONNECT_TIMEOUT_MILLIS)
                     .setOption(ChannelOption.TCP_NODELAY, true);
             loop.events().register(channel);

@@ -1,7 +1,5 @@
 package io.metastore.server.internal.net.peer;
 
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -25,9 +23,6 @@ import java.util.concurrent.TimeUnit;
 
 /** An event loop of peer connections. */
 final class PeerLoop implements AutoCloseable {
-    /** Pooled like gRPC's allocator, so that the JIT compiles only one kind of buffer. One arena of 512 KiB chunks. */
-    static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(true, 1, 1, 8192, 6, 64, 16, false);
-
     private static final long IDLE_SECONDS = 5;
 
     private final boolean epoll;

@@ -103,7 +103,7 @@ public final class GrpcServer implements AutoCloseable {
             int maxConnectionsPerAddress,
             String inProcessName,
             int eventLoops,
-            ByteBufAllocator buffers,
+            Supplier<ByteBufAllocator> buffers,
             int maxInboundMessageBytes,
             Admission admission,
             long maxConcurrentStreams,
@@ -242,7 +242,7 @@ public final class GrpcServer implements AutoCloseable {
                 .decompressorRegistry(DECOMPRESSORS)
                 .withOption(ChannelOption.SO_BACKLOG, ListeningPort.BACKLOG)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(256 << 10, 1 << 20))
-                .withChildOption(ChannelOption.ALLOCATOR, settings.buffers())
+                .withChildOption(ChannelOption.ALLOCATOR, settings.buffers.get())
                 .withChildOption(
                         ChannelOption.RECVBUF_ALLOCATOR,
                         new AdaptiveRecvByteBufAllocator().maxMessagesPerRead(READS_PER_TURN))
@@ -293,7 +293,7 @@ public final class GrpcServer implements AutoCloseable {
                 .group(sockets.acceptLoop, sockets.loops)
                 .channelFactory(sockets.channels(socket))
                 .option(ChannelOption.SO_BACKLOG, 128)
-                .childOption(ChannelOption.ALLOCATOR, settings.buffers())
+                .childOption(ChannelOption.ALLOCATOR, settings.buffers.get())
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {

@@ -66,7 +66,7 @@ class GrpcServerTest {
                 10,
                 "test",
                 1,
-                ByteBufAllocator.DEFAULT,
+                () -> ByteBufAllocator.DEFAULT,
                 1 << 20,
                 new Admission(new MemoryAccount(64 << 20), new RequestSizeLimit(1 << 20, 1 << 20)),
                 100,

@@ -15,6 +15,7 @@ import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.calls.ClientRuntime;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("long")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ContentionSimulationTest {
+    private static final int CALLERS = 6;
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
     private static final TxnRequest UNRELATED_WRITE = TxnRequest.newBuilder()
             .addSuccess(RequestOp.newBuilder()
@@ -56,6 +58,8 @@ class ContentionSimulationTest {
 
     /** The mean time that a write takes to reach the store. */
     private volatile Duration writeLatency = Duration.ofMillis(1);
+
+    private volatile int unrelatedWritesPerWrite;
 
     private interface Caller {
         void run(int index) throws Exception;
@@ -77,24 +81,44 @@ class ContentionSimulationTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void noCallIsOvertakenWithoutBound(long seed) throws Exception {
+        int mostOvertaken = mostOvertaken(clientsAfterFaults(seed, 3), 1000);
+
+        System.out.println("seed " + seed + ", most overtaken " + mostOvertaken);
+        assertThat(mostOvertaken).isLessThan(40 * CALLERS);
+    }
+
+    /** To a client, unrelated writes look like the failed commits of a crowd. Each race is random, so a rare round exceeds the bound. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void noCallIsOvertakenWithoutBoundOnABusyStore(long seed) throws Exception {
         List<MetaStoreClient> clients = clientsAfterFaults(seed, 3);
-        int callers = 2 * clients.size();
+        unrelatedWritesPerWrite = 8;
+
+        int[] rounds = new int[5];
+        for (int round = 0; round < rounds.length; round++) {
+            rounds[round] = mostOvertaken(clients, 500);
+        }
+
+        Arrays.sort(rounds);
+        System.out.println("seed " + seed + ", most overtaken on a busy store " + Arrays.toString(rounds));
+        assertThat(rounds[rounds.length / 2]).isLessThan(40 * CALLERS);
+        assertThat(rounds[rounds.length - 1]).isLessThan(80 * CALLERS);
+    }
+
+    /** Returns the most commits that one call has waited for, while all callers write one key. */
+    private int mostOvertaken(List<MetaStoreClient> clients, int total) throws Exception {
         AtomicInteger commits = new AtomicInteger();
         AtomicInteger mostOvertaken = new AtomicInteger();
-
-        inParallel(callers, caller -> {
-            while (commits.get() < 1000) {
+        inParallel(CALLERS, caller -> {
+            while (commits.get() < total) {
                 int before = commits.get();
                 clients.get(caller % clients.size()).transact(tx -> add(tx, "hot", 1));
                 mostOvertaken.accumulateAndGet(commits.getAndIncrement() - before, Math::max);
             }
         });
-
-        System.out.println("seed " + seed + ", most overtaken " + mostOvertaken);
-        assertThat(mostOvertaken).hasValueLessThan(40 * callers);
+        return mostOvertaken.get();
     }
 
-    /** To a client, unrelated writes look like the failed commits of a crowd. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void unrelatedWritesDelayALoserOnlyWithinABound(long seed) throws Exception {
@@ -117,7 +141,7 @@ class ContentionSimulationTest {
         // A commit takes a write's latency and a response's.
         long commitsPerLoss = (clock.nanoTime() - start) / (2 * writeLatency.toNanos()) / losses;
         System.out.println("seed " + seed + ", commits per loss " + commitsPerLoss);
-        assertThat(commitsPerLoss).isLessThan(60);
+        assertThat(commitsPerLoss).isLessThan(20);
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -258,6 +282,7 @@ class ContentionSimulationTest {
         if (request instanceof TxnRequest) {
             writes.incrementAndGet();
             travel(writeLatency, random);
+            IntStream.range(0, unrelatedWritesPerWrite).forEach(_ -> store.handle(UNRELATED_WRITE));
         }
         Object response = store.handle(request);
         travel(Duration.ofMillis(1), random);

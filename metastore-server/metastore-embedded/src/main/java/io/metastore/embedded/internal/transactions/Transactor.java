@@ -40,10 +40,11 @@ final class Transactor {
     /** How long a transaction that loses may keep its turns, as a fraction of the client's timeout. */
     private static final int TURN_SLICES = 32;
 
-    private static final int BACKOFF_GROWTH = 8;
+    /** The limit of a call's first pause after a conflict, and of those after its budget, in durations of a commit. */
+    private static final int SHORT_BACKOFF_COMMITS = 8;
 
-    /** On a busy store, pauses reach this limit. A lower one shortens the longest waits there, but makes a crowd on one key write more. */
-    private static final int MAX_BACKOFF_COMMITS = 64;
+    /** A lower budget shortens the longest waits on a busy store, but makes a crowd on one key write more. */
+    private static final int BACKOFF_BUDGET_COMMITS = 120;
 
     /** Each refusal of a remote client costs the store a fence, so callers that retry at once would use up the consumers' space. */
     private static final Duration NO_SPACE_MEMORY = Duration.ofSeconds(1);
@@ -60,8 +61,8 @@ final class Transactor {
     /** When a run first failed although this transaction had its turns. */
     private @Nullable Long firstLossNanos;
 
-    /** The limit of the last pause after a conflict, in durations of a commit. */
-    private long backoffCommits = 1;
+    /** The sum of this call's pauses after conflicts, in durations of a commit. */
+    private double pausedCommits;
 
     /** How many writes the store applied between the reads of the last run and its commit. */
     private long writesAhead;
@@ -232,15 +233,20 @@ final class Transactor {
 
     /**
      * Another client has won. A client that keeps winning never pauses, so a long pause would only starve this one. It pays off only in a
-     * crowd, whose failed commits are writes too. So the random pause grows with each conflict, but only as far as the writes that were
-     * ahead of this commit, other than the winner's, suggest a crowd. Few of a crowd's clients are awake at once, hence the square.
+     * crowd, whose failed commits are writes too. So the pause is as long as the writes that were ahead of this commit, other than the
+     * winner's, suggest a crowd. Few of a crowd's clients are awake at once, hence the square.
+     *
+     * <p>Unrelated writes look like a crowd too, so a call has a budget for long pauses. Once it has spent that, it tries more often than
+     * newer calls. Its first pause is short as well, because most conflicts do not recur.
      */
     private void backOff(long commitNanos) {
-        long rivals = Math.clamp(writesAhead - 1, 0, MAX_BACKOFF_COMMITS);
-        backoffCommits = Math.min(backoffCommits * BACKOFF_GROWTH, MAX_BACKOFF_COMMITS);
-        long commits = Math.clamp(4 * rivals * rivals, 1, backoffCommits);
-        long limit = Math.min(commits * commitNanos, timeoutNanos / TIMEOUT_SLICES);
-        sleep(Duration.ofNanos(Math.min(ThreadLocalRandom.current().nextLong(limit + 1), Math.max(0, nanosLeft()))));
+        double budget = pausedCommits == 0 ? 0 : BACKOFF_BUDGET_COMMITS - pausedCommits;
+        double rivals = (double) Math.max(0, writesAhead - 1);
+        double limit = Math.clamp(4 * rivals * rivals, 1, Math.max(SHORT_BACKOFF_COMMITS, budget));
+        double share = ThreadLocalRandom.current().nextDouble(0.5, 1);
+        pausedCommits += share * limit;
+        long limitNanos = Math.min((long) (limit * commitNanos), timeoutNanos / TIMEOUT_SLICES);
+        sleep(Duration.ofNanos(Math.min((long) (share * limitNanos), Math.max(0, nanosLeft()))));
     }
 
     /**

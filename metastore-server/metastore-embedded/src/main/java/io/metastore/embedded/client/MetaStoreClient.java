@@ -54,8 +54,8 @@ public interface MetaStoreClient {
 
     /**
      * Returns the library's client behind a decorator, or this client if there is none. Recipes use it for the calls that this interface
-     * lacks, such as a queue's claims, so a decorator does not see those. The default finds it with an empty transaction, which sends
-     * no request.
+     * lacks, such as a queue's claims, so a decorator does not see those. It therefore must not rewrite a recipe's keys or values: use
+     * {@link #withNamespace} for a prefix. The default finds the client with an empty transaction, which sends no request.
      */
     default MetaStoreClient unwrap() {
         return transact(tx -> Transactions.clientOf(tx).orElse(this));

@@ -1,5 +1,6 @@
 package io.metastore.embedded.recipes;
 
+import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -7,12 +8,18 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Query;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class DecoratedClientTest {
@@ -32,6 +39,52 @@ class DecoratedClientTest {
 
             assertThat(counter.increment()).isEqualTo(2);
             assertThatIllegalArgumentException().isThrownBy(() -> store.client().transact(counter::increment));
+        }
+    }
+
+    @Test
+    void periodicTaskRunsInAFullStoreThroughADecoratorOfANamespace(@TempDir Path directory) throws Exception {
+        try (MetaStore store = MetaStore.onDisk(directory)
+                .retainAllHistory()
+                .flags("--quota-backend-bytes=1000000")
+                .start()) {
+            MetaStoreClient root = store.client();
+            MetaStoreClient client = decorate(MetaStoreClient.class, root).withNamespace("app/");
+            byte[] value = new byte[64 << 10];
+            assertRejected(
+                    Reason.NO_SPACE, () -> IntStream.range(0, 100).forEach(i -> client.put("session/" + i, value)));
+            assertRejected(Reason.NO_SPACE, () -> client.lock("ordinary"));
+            AtomicLong lockKeys = new AtomicLong();
+
+            try (PeriodicTask _ = PeriodicTask.start(client, "cleanup", Duration.ofDays(36_500), () -> {
+                lockKeys.set(root.count(Query.prefix("app/cleanup/")));
+                client.deletePrefix("session/");
+            })) {
+                await(() -> root.get("app/cleanup").isPresent());
+            }
+
+            assertThat(lockKeys).hasValue(1);
+            assertThat(root.count(Query.prefix("app/session/"))).isZero();
+            assertThat(root.admin().alarms()).isNotEmpty();
+        }
+    }
+
+    @Test
+    void queuesOfTwoDecoratedNamespacesStayApart() throws Exception {
+        try (MetaStore store = MetaStore.inMemory().start()) {
+            MetaStoreClient root = decorate(MetaStoreClient.class, store.client());
+            try (WorkQueue first = WorkQueue.on(root.withNamespace("a/"), "q/");
+                    WorkQueue second = WorkQueue.on(root.withNamespace("b/"), "q/")) {
+                first.add("for a");
+                String id = second.add("for b");
+
+                try (Claim job = second.take()) {
+                    assertThat(job.value()).isEqualTo("for b");
+                    assertThat(root.get("b/q/claims/" + id)).isPresent();
+                    assertThat(job.complete()).isTrue();
+                }
+                assertThat(first.size()).isOne();
+            }
         }
     }
 

@@ -78,7 +78,7 @@
     <!-- Selects unit tests by their tags; empty selects all. The integration profile runs the long ones. -->
     <test.tags>!long</test.tags>
     <!-- Integration tests of the default build. The integration profile runs the others. -->
-    <test.smoke>JetcdContractIT, LauncherIT, ShadedJarIT</test.smoke>
+    <test.smoke>JetcdContractIT, ShadedJarIT</test.smoke>
     <!-- Long integration tests of the server, which run only in the nightly profile. -->
     <test.nightly>BackupMistakesIT, CertificateMatrixIT, CopiesIT, LargeRevisionBackupIT, RandomDamageIT, SlowWatcherIT, TrainingIT</test.nightly>
     <test.itIncludes>${test.smoke}</test.itIncludes>

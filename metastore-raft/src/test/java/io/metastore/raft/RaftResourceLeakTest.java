@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks for resources that a stopped member leaks, and for unwanted classes on the class path. */
 @Timeout(60)
+@Tag("long")
 class RaftResourceLeakTest {
 
     /** Threads that jraft shares among all members in the JVM. They exit within a minute. */

@@ -15,11 +15,13 @@ import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(90)
+@Tag("long")
 class SecureWorkloadTest {
     @Test
     void restrictedUserRunsWorkloadsOverTls(@TempDir Path directory) throws Exception {

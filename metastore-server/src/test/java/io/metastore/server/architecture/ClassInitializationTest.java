@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Detects class initialization cycles. Two threads that initialize mutually dependent classes deadlock with no visible
@@ -27,6 +28,7 @@ import java.util.function.Function;
 @AnalyzeClasses(
         packages = {"io.metastore.raft", "io.metastore.storage", "io.metastore.server"},
         importOptions = DoNotIncludeTests.class)
+@Tag("long")
 class ClassInitializationTest {
 
     @ArchTest

@@ -20,12 +20,14 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The count and the cost of the pages of a list, while other clients write to its range. */
+@Tag("long")
 class PagedListTest {
     private static final int KEYS = 6000;
     private static final String FIRST = "k";

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Counts engine lookups and cursor steps. Ten times the garbage (records that a read must skip) may cost at most twice
  * the work.
  */
+@Tag("long")
 class ReadCostTest {
     private static final int LIVE = 20;
     private static final int GARBAGE = 1024;

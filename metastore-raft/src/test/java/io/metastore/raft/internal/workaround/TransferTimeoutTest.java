@@ -17,12 +17,14 @@ import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The tests deliver each entry to the target, and fire the transfer's timer themselves. */
 @Timeout(90)
+@Tag("long")
 class TransferTimeoutTest {
     private static final int ENTRIES = 4;
 

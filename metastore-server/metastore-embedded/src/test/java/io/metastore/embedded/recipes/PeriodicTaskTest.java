@@ -23,9 +23,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class PeriodicTaskTest {
     private static final Duration CENTURY = Duration.ofDays(36_500);
     private static final ZoneId ZONE = ZoneId.of("Asia/Kolkata");

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class WorkersTest {
     private static final Duration LONG = Duration.ofHours(1);
 
@@ -123,7 +124,6 @@ class WorkersTest {
     }
 
     @Test
-    @Tag("long")
     void closingDoesNotWaitForACompletionWithoutAQuorum() throws Exception {
         try (TestCluster cluster = TestCluster.start(1)) {
             WorkQueue remote = WorkQueue.on(cluster.client().withTimeout(LONG), "q/", LONG);

@@ -13,11 +13,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Searches for a history that breaks a promise of {@code transact}. Options: {@code -Dseed} and {@code -Dtransact.seeds}. */
+@Tag("long")
 class TransactSimulationTest {
 
     /** The histories spend much of their time before the retries of calls. */

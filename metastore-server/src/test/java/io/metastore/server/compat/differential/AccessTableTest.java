@@ -7,12 +7,14 @@ import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** MetaStore's responses match the access table. {@link AuthIT} checks the same for etcd. */
 @Timeout(120)
+@Tag("long")
 class AccessTableTest {
     @Test
     void responsesMatchAccessTableForEveryCaller(@TempDir Path directory) throws Exception {

@@ -7,11 +7,13 @@ import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.server.config.Flag;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Members of a tool that manages the membership, and so sets {@code --membership-checks=false}. */
 @Timeout(180)
+@Tag("long")
 class MembershipChecksTest extends VolumeScenario {
     private static final Map<Flag, String> UNCHECKED = Map.of(Flag.MEMBERSHIP_CHECKS, "false");
 

@@ -9,11 +9,13 @@ import io.metastore.server.process.FreePorts;
 import java.net.Socket;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Procedures that work on etcd, and that no guard against second clusters may stop. */
 @Timeout(180)
+@Tag("long")
 class OrdinaryProceduresTest extends VolumeScenario {
 
     @Test

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * a second here, so that no lease reaches its real deadline.
  */
 @Timeout(120)
+@Tag("long")
 class LeaseRenewerTest {
     private static final Duration ROUND_TRIP = Duration.ofSeconds(1);
     private static final int TTL = 500;

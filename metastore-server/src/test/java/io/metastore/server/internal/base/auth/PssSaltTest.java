@@ -12,9 +12,11 @@ import java.security.spec.PSSParameterSpec;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Base64;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("long")
 class PssSaltTest {
     @ParameterizedTest
     @CsvSource({"PS256, SHA-256, 1025, 94", "PS384, SHA-384, 1024, 78", "PS512, SHA-512, 2048, 190"})

@@ -28,12 +28,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares one member's metrics with a real etcd's. {@code ClusterMetricsTest} covers the peer metrics. */
 @Timeout(60)
+@Tag("long")
 class EtcdMetricsTest {
     @TempDir
     Path directory;

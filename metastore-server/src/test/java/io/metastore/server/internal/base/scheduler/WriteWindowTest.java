@@ -8,11 +8,13 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.storage.state.Command;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Simulates the pipeline: a write commits one round trip after its proposal, and then waits for the apply thread. */
+@Tag("long")
 class WriteWindowTest implements WriteWindow.Pipeline {
     private static final long STEP = 50_000;
     private static final long MILLI = 1_000_000;

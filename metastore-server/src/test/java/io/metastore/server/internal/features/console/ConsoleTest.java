@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The console's HTTP routes. The browser tests are in {@code src/test/console}. */
 @Timeout(60)
+@Tag("long")
 class ConsoleTest {
     private static final String MARKER = "X-MetaStore-Console";
     private static final String PUT_A = "{\"success\":[{\"request_put\":{\"key\":\"YQ==\"}}]}";

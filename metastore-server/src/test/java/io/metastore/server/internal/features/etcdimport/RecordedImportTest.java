@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Only m1 took Raft snapshots. {@code members.txt} is etcd's member list, with the roles from before the last update.
  */
 @Timeout(60)
+@Tag("long")
 class RecordedImportTest {
     @TempDir
     Path directory;

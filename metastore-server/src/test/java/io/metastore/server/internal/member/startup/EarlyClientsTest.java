@@ -23,12 +23,14 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that connect while a member starts. */
 @Timeout(120)
+@Tag("long")
 class EarlyClientsTest {
     private static final PeerSecrets SECRET = PeerSecrets.parse("s".repeat(32));
 

@@ -22,11 +22,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
+@Tag("long")
 class SoleMemberTest {
     private final URI url = URI.create("http://127.0.0.1:" + FreePorts.next());
     private final URI callerUrl = URI.create("http://127.0.0.1:" + FreePorts.next());

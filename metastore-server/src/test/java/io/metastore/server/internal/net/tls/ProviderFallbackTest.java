@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mutual TLS handshakes between a member's outbound and inbound sides. */
 @Timeout(60)
+@Tag("long")
 class ProviderFallbackTest {
     private static final String TLS_1_3 = "TLSv1.3";
 

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /** Checks that corruption checks detect a member whose data was modified on disk. */
 @Timeout(90)
+@Tag("long")
 class CorruptionTest {
     private static final Map<Flag, String> STATES = Map.of(Flag.CORRUPT_CHECK_TIME, "50ms");
     private static final Map<Flag, String> COMPACTIONS =

@@ -21,12 +21,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Generates the metrics reference by scraping members after every family has been used. */
 @Timeout(120)
+@Tag("long")
 class MetricsReferenceTest {
     private static final String INTRODUCTION = """
             # Metrics

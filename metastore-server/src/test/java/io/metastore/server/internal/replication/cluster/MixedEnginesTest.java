@@ -9,12 +9,14 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
+@Tag("long")
 class MixedEnginesTest {
     @ParameterizedTest
     @CsvSource({"memory, rocksdb, memory.dump", "rocksdb, memory, CURRENT"})

@@ -26,12 +26,14 @@ import java.util.Base64;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the gateway of an embedded member. DifferentialIT compares the response format with etcd's. */
 @Timeout(60)
+@Tag("long")
 class GatewayTest {
     private static final String WATCH = "{\"create_request\":{\"key\":\"YQ==\"}}";
 

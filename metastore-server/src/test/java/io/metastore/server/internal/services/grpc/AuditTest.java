@@ -51,12 +51,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks what the audit log records and omits for calls from real clients. */
 @Timeout(60)
+@Tag("long")
 class AuditTest {
     private static final String SECRET = "secret-value";
 

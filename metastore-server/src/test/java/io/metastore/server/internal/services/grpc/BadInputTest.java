@@ -59,6 +59,7 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks over a real connection that bad input gets etcd's error code and text, and that the next request succeeds. */
 @Timeout(60)
+@Tag("long")
 class BadInputTest {
     @TempDir
     Path directory;

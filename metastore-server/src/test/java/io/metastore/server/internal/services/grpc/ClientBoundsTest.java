@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the limits on clients. Other loopback addresses stand in for other machines. */
 @Timeout(60)
+@Tag("long")
 class ClientBoundsTest {
     private static final String LOCALHOST = "127.0.0.1";
     private static final String ONE = "127.0.0.2";

@@ -28,6 +28,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs worked examples of etcd's data model step by step against a fresh member, over gRPC. */
 @Timeout(60)
+@Tag("long")
 class WorkedVectorsTest {
     @TempDir
     Path directory;

@@ -28,12 +28,14 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what old JWTs, empty passwords and other tenants can still reach. */
 @Timeout(60)
+@Tag("long")
 class WithdrawnCredentialsTest {
     private static final String OLD = EtcdError.AUTH_OLD_REVISION.text();
 

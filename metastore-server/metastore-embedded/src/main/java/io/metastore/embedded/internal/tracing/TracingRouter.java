@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 public record TracingRouter(Router local, @Nullable ClientInterceptor trace) implements Router {
     /** Adds tracing to a router, unless the application has no OpenTelemetry. */
     public static Router of(Router local) {
-        boolean hasLibrary = TracingRouter.class.getClassLoader().getResource("io/opentelemetry/context/Context.class") != null;
+        boolean hasLibrary =
+                TracingRouter.class.getClassLoader().getResource("io/opentelemetry/context/Context.class") != null;
         return hasLibrary ? new TracingRouter(local, null) : local;
     }
 

@@ -42,8 +42,7 @@ public final class AddressLimit extends ChannelInboundHandlerAdapter {
         if (connection.remoteAddress() instanceof InetSocketAddress remote && isAccountable(remote.getAddress())) {
             InetAddress address = remote.getAddress();
             if (open.getOrDefault(address, 0) >= limit) {
-                rejected.rejected(
-                        remote, "its address has " + limit + " connections (--max-connections-per-address)");
+                rejected.rejected(remote, "its address has " + limit + " connections (--max-connections-per-address)");
                 connection.unsafe().closeForcibly(); // it is not registered with an event loop yet
                 return;
             }

@@ -135,7 +135,8 @@ final class S3Credentials {
     }
 
     private StsRoles roles() {
-        if (S3Credentials.class.getClassLoader().getResource("software/amazon/awssdk/services/sts/StsClient.class") == null) {
+        if (S3Credentials.class.getClassLoader().getResource("software/amazon/awssdk/services/sts/StsClient.class")
+                == null) {
             throw SdkClientException.create("assuming a role needs software.amazon.awssdk:sts on the class path");
         }
         return new StsRoles(settings, region, http);

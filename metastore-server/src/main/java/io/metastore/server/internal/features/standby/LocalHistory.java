@@ -67,9 +67,11 @@ final class LocalHistory implements AutoCloseable {
 
     private void readPage() {
         try {
-            for (int bytes = 0; bytes < PAGE_BYTES && !exhausted; bytes += walk.keyValueLength()) {
+            int bytes = 0;
+            while (bytes < PAGE_BYTES && !exhausted) {
                 exhausted = !walk.next();
                 if (!exhausted) {
+                    bytes += walk.keyValueLength();
                     page.add(SourceRecord.newBuilder()
                             .setRevision(walk.revision())
                             .setSub(ByteBuffer.wrap(walk.revisionKey()).getLong(Long.BYTES + 1))

@@ -410,6 +410,8 @@ describe("with auth", () => {
     await cluster[1].kill();
     await checkLogout(t, "a logout warns that its logins stay valid");
     await cluster[1].start(FLAGS, cluster);
+    // A token survives the restart if the member replays its login from the Raft log.
+    await expireLogins("admin");
     await member.put("/vault/events/later", "classified");
     await checkEvents(t, "a login that ends loses no event");
   });

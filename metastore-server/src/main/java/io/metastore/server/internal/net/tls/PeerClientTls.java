@@ -16,9 +16,11 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Set;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -37,8 +39,48 @@ public final class PeerClientTls {
             ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
             "h2");
 
-    /** @param cas the contents of the CA file; empty if there is none */
-    private record Loaded(Contexts contexts, List<X509Certificate> cas) {}
+    /** One version of the TLS files. */
+    private final class Loaded {
+        private final TlsFiles files;
+        private final List<X509Certificate> cas;
+        private Contexts contexts;
+
+        /** The revoked serial numbers of which the contexts' sessions know; null if the list was unreadable. */
+        private @Nullable Set<BigInteger> serials = Set.of();
+
+        Loaded(TlsFiles files) throws GeneralSecurityException, SSLException {
+            this.files = files;
+            this.contexts = newContexts(files);
+            this.cas = config.trustedCa() == null ? List.of() : List.of(files.trustedCas());
+        }
+
+        /** The contents of the CA file; empty if there is none. */
+        List<X509Certificate> cas() {
+            return cas;
+        }
+
+        /** A resumed session skips the trust manager, so a change of the revocation list discards all sessions. */
+        synchronized Contexts contexts() {
+            Set<BigInteger> now = readSerials();
+            if (now == null || !now.equals(serials)) {
+                try {
+                    contexts = newContexts(files);
+                } catch (GeneralSecurityException | SSLException failure) {
+                    throw new IllegalStateException("cannot load the same TLS files again", failure);
+                }
+                serials = now;
+            }
+            return contexts;
+        }
+
+        private @Nullable Set<BigInteger> readSerials() {
+            try {
+                return revoked.read();
+            } catch (IOException unreadable) {
+                return null; // the trust manager reports it
+            }
+        }
+    }
 
     private final TlsConfig config;
     private final RevocationList revoked;
@@ -75,7 +117,7 @@ public final class PeerClientTls {
                 shown == null ? null : shown.certificate(),
                 shown == null ? null : shown.key(),
                 config.trustedCa(),
-                this::context);
+                Loaded::new);
     }
 
     /** Creates the handler of a connection whose owner reconnects after a failed handshake. */
@@ -126,7 +168,7 @@ public final class PeerClientTls {
         return context != null;
     }
 
-    private Loaded context(TlsFiles files) throws GeneralSecurityException, SSLException {
+    private Contexts newContexts(TlsFiles files) throws GeneralSecurityException, SSLException {
         MemberTrustManager trust =
                 config.isSelfSigned() ? MemberTrustManager.unverified() : MemberTrustManager.of(files.trustedCas());
         if (TrustDomains.applyTo(config)) {
@@ -143,8 +185,6 @@ public final class PeerClientTls {
         if (files.certificate().length > 0) {
             builder.keyManager(PresentedChain.of(files));
         }
-        return new Loaded(
-                new Contexts(builder, config, files, true),
-                config.trustedCa() == null ? List.of() : List.of(files.trustedCas()));
+        return new Contexts(builder, config, files, true);
     }
 }

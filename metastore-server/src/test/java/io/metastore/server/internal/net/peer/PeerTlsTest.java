@@ -365,8 +365,18 @@ class PeerTlsTest {
     }
 
     /** The leader dials its followers, so this direction carries the data. */
-    @Test
-    void callerLeavesAPeerWhoseCertificateIsRevoked() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"true", "false"})
+    void callerLeavesAPeerWhoseCertificateIsRevoked(String boringSsl) throws Exception {
+        System.setProperty("metastore.tls.boringssl", boringSsl);
+        try {
+            checkCallerLeavesARevokedPeer();
+        } finally {
+            System.clearProperty("metastore.tls.boringssl");
+        }
+    }
+
+    private void checkCallerLeavesARevokedPeer() throws Exception {
         Issued stolen = ca.issue("m1");
         URI first = member(11, mutual(stolen), mutual(stolen));
         TlsSettings calling = new TlsSettings(ca.issue("m2"));
@@ -379,6 +389,11 @@ class PeerTlsTest {
         Eventually.await(
                 BOUND, () -> "the connection closes", () -> networks.get(1).connectedFor(11) == null);
         assertRejected(13, first, calling.config());
+        // The caller dials again at once, and must not get in by resuming its TLS session.
+        for (int check = 0; check < 20; check++) {
+            assertThat(networks.get(1).connectedFor(11)).isNull();
+            Thread.sleep(50);
+        }
     }
 
     @Test

@@ -63,8 +63,11 @@ public final class Claims {
     private volatile @Nullable Lease lease;
     private volatile boolean stopped;
 
-    /** The most jobs that one request names. */
+    /** The most jobs that one claim names. */
     private volatile int maxJobs = MAX_JOBS;
+
+    /** The most states that one request deletes. Large jobs, which lower {@link #maxJobs}, do not affect it. */
+    private volatile int maxStates = MAX_JOBS;
 
     private volatile boolean deletingStates;
 
@@ -181,7 +184,7 @@ public final class Claims {
      */
     public void cleanUp(Runnable onProgress) {
         view.takeUnreceived().forEach(job -> undo(job, requireNonNull(lease)));
-        List<Job> orphans = deletingStates ? List.of() : view.takeOrphans(maxJobs);
+        List<Job> orphans = deletingStates ? List.of() : view.takeOrphans(maxStates);
         if (orphans.isEmpty()) {
             return;
         }
@@ -193,7 +196,7 @@ public final class Claims {
                 return;
             }
             if (failure != null && Errors.is(failure, Reason.INVALID_REQUEST) && orphans.size() > 1) {
-                maxJobs = orphans.size() / 2;
+                maxStates = orphans.size() / 2;
             }
             orphans.forEach(orphan -> view.checkAgain(orphan.id()));
             session.runtime().schedule(RETRY_PAUSE, () -> deletingStates = false);

@@ -14,19 +14,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Verifies the remote certificate during the handshake of an inbound or outbound connection. */
 public final class MemberTrustManager extends X509ExtendedTrustManager {
-    /** A further requirement for a server's certificate. */
-    public interface LeafCheck {
-        void check(X509Certificate leaf) throws CertificateException;
+    /** A further requirement for a server's certificate, which comes first, and its issuers. */
+    public interface ChainCheck {
+        void check(X509Certificate[] chain) throws CertificateException;
     }
 
     private final @Nullable ChainVerifier chainVerifier;
-    private final LeafCheck serverCheck;
+    private final ChainCheck serverCheck;
     private final Predicate<X509Certificate> fitsAnyHost;
     private final @Nullable X509ExtendedTrustManager alternative;
 
     private MemberTrustManager(
             @Nullable ChainVerifier chainVerifier,
-            LeafCheck serverCheck,
+            ChainCheck serverCheck,
             Predicate<X509Certificate> fitsAnyHost,
             @Nullable X509ExtendedTrustManager alternative) {
         this.chainVerifier = chainVerifier;
@@ -37,7 +37,7 @@ public final class MemberTrustManager extends X509ExtendedTrustManager {
 
     /** Verifies by Go's rules, as etcd does. */
     public static MemberTrustManager of(X509Certificate[] cas) {
-        return new MemberTrustManager(new ChainVerifier(cas), leaf -> {}, leaf -> false, null);
+        return new MemberTrustManager(new ChainVerifier(cas), chain -> {}, leaf -> false, null);
     }
 
     /** Also accepts a server that only the JDK's rules allow, such as one whose host is only in the common name. */
@@ -46,7 +46,7 @@ public final class MemberTrustManager extends X509ExtendedTrustManager {
         jdk.init(DefaultCas.storeOf(cas));
         return new MemberTrustManager(
                 new ChainVerifier(cas),
-                leaf -> {},
+                chain -> {},
                 leaf -> false,
                 jdk.getTrustManagers()[0] instanceof X509ExtendedTrustManager verifiesHosts ? verifiesHosts : null);
     }
@@ -55,12 +55,12 @@ public final class MemberTrustManager extends X509ExtendedTrustManager {
     public static MemberTrustManager forServerUris(X509Certificate[] cas, List<String> uris) {
         return of(cas).withSpiffeRules()
                 .forAnyHostIf(leaf -> true)
-                .withServerCheck(leaf -> ServerUris.check(uris, leaf));
+                .withServerCheck(chain -> ServerUris.check(uris, chain[0]));
     }
 
     /** Accepts any server and no client. */
     public static MemberTrustManager unverified() {
-        return new MemberTrustManager(null, leaf -> {}, leaf -> false, null);
+        return new MemberTrustManager(null, chain -> {}, leaf -> false, null);
     }
 
     /** Also applies SPIFFE's rules, and drops the JDK's as an alternative. Required wherever a URI identifies its holder. */
@@ -69,7 +69,7 @@ public final class MemberTrustManager extends X509ExtendedTrustManager {
                 chainVerifier == null ? null : chainVerifier.withSpiffeRules(), serverCheck, fitsAnyHost, null);
     }
 
-    public MemberTrustManager withServerCheck(LeafCheck check) {
+    public MemberTrustManager withServerCheck(ChainCheck check) {
         return new MemberTrustManager(chainVerifier, check, fitsAnyHost, alternative);
     }
 
@@ -92,7 +92,7 @@ public final class MemberTrustManager extends X509ExtendedTrustManager {
                 }
             }
         }
-        serverCheck.check(chain[0]);
+        serverCheck.check(chain);
     }
 
     private boolean alternativeAccepts(X509Certificate[] chain, String type, SSLEngine engine) {

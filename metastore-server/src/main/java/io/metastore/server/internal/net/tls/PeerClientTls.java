@@ -20,6 +20,7 @@ import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,7 @@ public final class PeerClientTls {
         /** A resumed session skips the trust manager, so a change of the revocation list discards all sessions. */
         synchronized Contexts contexts() {
             Set<BigInteger> now = readSerials();
-            if (now == null || !now.equals(serials)) {
+            if (!Objects.equals(now, serials)) {
                 try {
                     contexts = newContexts(files);
                 } catch (GeneralSecurityException | SSLException failure) {
@@ -128,7 +129,7 @@ public final class PeerClientTls {
 
     /** Starts the handshake of a handler from {@link #newHandler}. The channel is closed if the peer later loses its trust. */
     public void secure(Channel channel, SslHandler handler) {
-        if (config.trustedCa() != null) {
+        if (config.trustedCa() != null || config.crl() != null) {
             List<X509Certificate> cas = current().cas();
             handler.handshakeFuture().addListener(done -> {
                 if (done.isSuccess()) {
@@ -176,9 +177,9 @@ public final class PeerClientTls {
         }
         SslContextBuilder builder = SslContextBuilder.forClient()
                 .applicationProtocolConfig(PROTOCOLS)
-                .trustManager(trust.withServerCheck(leaf -> {
-                            revoked.check(leaf);
-                            CertificateNames.check(config.allowed(), leaf);
+                .trustManager(trust.withServerCheck(chain -> {
+                            revoked.check(chain);
+                            CertificateNames.check(config.allowed(), chain[0]);
                         })
                         .forAnyHostIf(leaf -> CertificateNames.hasAllowedUri(config.allowed(), leaf)
                                 && SubjectAltNames.namesNoHost(leaf)));

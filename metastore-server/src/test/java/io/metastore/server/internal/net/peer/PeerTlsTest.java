@@ -16,6 +16,7 @@ import io.metastore.server.internal.net.tls.TestCa;
 import io.metastore.server.internal.net.tls.TestCa.Issued;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import java.math.BigInteger;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
@@ -394,6 +395,22 @@ class PeerTlsTest {
             assertThat(networks.get(1).connectedFor(11)).isNull();
             Thread.sleep(50);
         }
+    }
+
+    @Test
+    void callerRefusesAPeerWhoseIntermediateCaIsRevoked() throws Exception {
+        Issued below = ca.intermediate("below", "EC").issue("m1");
+        URI first = member(11, mutual(below), mutual(below));
+        TlsSettings calling = new TlsSettings(ca.issue("m2"));
+        calling.revoked = directory.resolve("revoked.crl");
+        ca.revoke(calling.revoked);
+        assertAccepted(12, first, calling.config());
+
+        // Every CA of the tests has the serial number 1.
+        assertThat(below.serial()).isNotEqualTo(BigInteger.ONE);
+        ca.revoke(calling.revoked, new Issued(below.certificate(), below.key(), BigInteger.ONE));
+
+        assertRejected(13, first, calling.config());
     }
 
     @Test

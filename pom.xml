@@ -38,7 +38,7 @@
     <disruptor.version>4.0.0</disruptor.version>
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
     <errorprone.version>2.54.0</errorprone.version>
-    <!-- True for a search, see docs/testing.md. -->
+    <!-- True for a search, see docs/internals/testing.md. -->
     <fuzz.hooks>false</fuzz.hooks>
     <grpc.version>1.86.0</grpc.version>
     <gson.version>2.15.0</gson.version>
@@ -638,7 +638,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Long runs with a new seed. The POM of metastore-integration adds the fault tests and DifferentialIT. See docs/testing.md. -->
+      <!-- Long runs with a new seed. The POM of metastore-integration adds the fault tests and DifferentialIT. See docs/internals/testing.md. -->
       <id>nightly</id>
       <modules>
         <module>metastore-server/metastore-integration</module>
@@ -917,7 +917,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <!-- Each module's sourceFileIncludes select its part of the supported API. See docs/embedding.md. -->
+              <!-- Each module's sourceFileIncludes select its part of the supported API. See docs/java/embedding.md. -->
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <!-- The selected files refer to the module's other types. -->

@@ -57,13 +57,16 @@ fails_with() {
   ! "${@:2}" >expected-failure.log 2>&1 && grep -q "$1" expected-failure.log
 }
 
-# Usage: manual_block PAGE HEADING [N]. Prints the Nth code block under a heading in docs/operations, with this suite's ports.
+# Usage: manual_block PAGE HEADING [N]. Prints the Nth code block under a heading, with this suite's ports.
+# PAGE is a path in docs, or a name in docs/operations.
 manual_block() {
+  local page=$1
+  [[ $page == */* ]] || page=operations/$page
   awk -v heading="$2" -v wanted="${3:-1}" '
     /^ *```/ { inside = !inside; count += inside; next }
     !inside && sub(/^#+ /, "") { here = ($0 == heading); count = 0 }
     inside && here && count == wanted { print; found = 1 }
-    END { if (!found) print "echo the guide has no such block; false" }' "$root/docs/operations/$1.md" |
+    END { if (!found) print "echo the guide has no such block; false" }' "$root/docs/$page.md" |
     sed -E "s/:2379\b/:$port/g; s/:2380\b/:$((port + 1))/g"
 }
 

@@ -148,7 +148,7 @@
         <test.compiler/>
       </properties>
     </profile>
-    <!-- The fault tests at full length, in the place of the other integration tests. See docs/testing.md. -->
+    <!-- The fault tests at full length, in the place of the other integration tests. See docs/internals/testing.md. -->
     <profile>
       <id>nightly</id>
       <build>

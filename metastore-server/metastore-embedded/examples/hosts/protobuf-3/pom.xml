@@ -33,7 +33,7 @@
       <artifactId>protobuf-java</artifactId>
       <version>3.25.5</version>
     </dependency>
-    <!-- The oldest version that docs/embedding.md promises. -->
+    <!-- The oldest version that docs/java/embedding.md promises. -->
     <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>

@@ -19,7 +19,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
-/** The code of docs/transactions.md. */
+/** The code of docs/java/transactions.md. */
 @MetaStoreTest
 class TransactionsTest {
     private final BlockingQueue<String> effects = new LinkedBlockingQueue<>();

@@ -22,7 +22,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.support.CronExpression;
 
-/** The workers of docs/spring-boot.md. */
+/** The workers of docs/java/spring-boot.md. */
 @SpringBootTest(properties = {"metastore.data-dir=", "metastore.temporary=true", "webhooks.workers=${count:0}"})
 @Import(WebhooksTest.Webhooks.class)
 class WebhooksTest {

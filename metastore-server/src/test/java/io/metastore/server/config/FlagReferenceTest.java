@@ -14,7 +14,7 @@ class FlagReferenceTest {
 
             Flags can also be set by [environment variables or a file](../operations/configuration.md). A non-default value
             for an **ignored** flag logs a warning; for an **unsupported** flag it fails startup. `--print-config` and the
-            [MetaStore flags](#metastore) do not exist in etcd. See also the [other differences](../compatibility.md#flags).
+            [MetaStore flags](#metastore) do not exist in etcd. See also the [other differences](compatibility.md#flags).
             """;
     private static final String SECTION = "\n## %s\n\n| Name | Default | Description |\n| --- | --- | --- |\n";
 

@@ -32,7 +32,7 @@ class JavaSnippetsTest {
     /** Uses its own JVM, because the snippet writes to the working directory and to standard output. */
     @Test
     void serverSnippetCompilesAndReadsItsWrite(@TempDir Path directory) throws Exception {
-        String snippet = Page.read(Repository.ROOT.resolve("docs/unshaded-server.md"))
+        String snippet = Page.read(Repository.ROOT.resolve("docs/reference/unshaded-server.md"))
                 .blocks("java")
                 .filter(block -> block.contains("MetaStoreServer"))
                 .findFirst()
@@ -63,12 +63,12 @@ class JavaSnippetsTest {
                 .replaceAll("\\s", "");
         assertThat(Stream.of(
                                 "README.md",
-                                "docs/embedding.md",
-                                "docs/embedded-cluster.md",
-                                "docs/transactions.md",
-                                "docs/client.md",
-                                "docs/grpc-client.md",
-                                "docs/test-clusters.md")
+                                "docs/java/embedding.md",
+                                "docs/java/embedded-cluster.md",
+                                "docs/java/transactions.md",
+                                "docs/java/client.md",
+                                "docs/reference/grpc-client.md",
+                                "docs/java/test-clusters.md")
                         .flatMap(
                                 page -> Page.read(Repository.ROOT.resolve(page)).blocks("java"))
                         .filter(block -> !block.contains("MetaStoreServer"))
@@ -77,7 +77,7 @@ class JavaSnippetsTest {
                 .isNotEmpty()
                 .allMatch(block -> examples.contains(block.replaceAll("\\s", "")));
 
-        String manual = Files.readString(Repository.ROOT.resolve("docs/client.md"));
+        String manual = Files.readString(Repository.ROOT.resolve("docs/java/client.md"));
         assertThat(Pattern.compile("(?m)\\| `([^`]+)` \\|$")
                         .matcher(manual.substring(manual.indexOf("## Coming from jetcd")))
                         .results()

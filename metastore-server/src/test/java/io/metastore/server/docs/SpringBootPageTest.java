@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class SpringBootPageTest {
-    private final Page page = Page.read(Repository.ROOT.resolve("docs/spring-boot.md"));
+    private final Page page = Page.read(Repository.ROOT.resolve("docs/java/spring-boot.md"));
 
     @ParameterizedTest
     @ValueSource(strings = {"java", "properties"})

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The differences from etcd that docs/compatibility.md and the tests' README list, and that need the packaged server. */
+/** The differences from etcd that docs/reference/compatibility.md and the tests' README list, and that need the packaged server. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class KnownProcessDifferencesIT {
     private static final Duration BOUND = Duration.ofSeconds(30);

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The rules of {@code docs/concepts/member-life.md} as scripts, in the order of that page. They run the real rules in simulated time. */
+/** The rules of {@code docs/operations/member-life.md} as scripts, in the order of that page. They run the real rules in simulated time. */
 @Timeout(60)
 class MemberLifeTest {
     private final SimulatedCluster cluster = new SimulatedCluster(new Random(1), PlantedFault.NONE);

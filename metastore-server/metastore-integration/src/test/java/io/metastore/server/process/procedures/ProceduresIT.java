@@ -112,7 +112,7 @@ class ProceduresIT {
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("differences")
     void differenceIsListedAndTheLogNamesItsRemedy(Difference difference) throws IOException {
-        assertThat(Files.readAllLines(Path.of("../docs/compatibility.md")))
+        assertThat(Files.readAllLines(Path.of("../docs/reference/compatibility.md")))
                 .as("compatibility.md has a row with: %s", difference.row)
                 .filteredOn(line -> line.startsWith("|") && line.contains(difference.row))
                 .isNotEmpty();

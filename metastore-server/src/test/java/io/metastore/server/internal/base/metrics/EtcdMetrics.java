@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** etcd's metric families, and the differences that docs/compatibility.md lists. */
+/** etcd's metric families, and the differences that docs/reference/compatibility.md lists. */
 public final class EtcdMetrics {
     private static final String DIFFERENT = "| Metric | Difference |";
     private static final String ABSENT = "| Absent metric | Reason |";
@@ -75,7 +75,7 @@ public final class EtcdMetrics {
     private static List<Pattern> namesIn(String table) throws Exception {
         List<Pattern> names = new ArrayList<>();
         boolean inTable = false;
-        for (String line : Files.readAllLines(Path.of("../docs/compatibility.md"))) {
+        for (String line : Files.readAllLines(Path.of("../docs/reference/compatibility.md"))) {
             inTable = line.equals(table) || (inTable && line.startsWith("|"));
             int end = line.indexOf(" | ");
             if (inTable && line.startsWith("| `")) {

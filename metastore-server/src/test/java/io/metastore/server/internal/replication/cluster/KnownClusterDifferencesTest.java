@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The differences from etcd that docs/compatibility.md and the tests' README list for a member that lacks its peers or a leader. */
+/** The differences from etcd that docs/reference/compatibility.md and the tests' README list for a member that lacks its peers or a leader. */
 @Timeout(90)
 @Tag("long")
 class KnownClusterDifferencesTest {

@@ -51,7 +51,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The differences from etcd that docs/compatibility.md and the tests' README list, and that no test of a single service shows on a member. */
+/** The differences from etcd that docs/reference/compatibility.md and the tests' README list, and that no test of a single service shows on a member. */
 @Timeout(60)
 @Tag("long")
 class KnownDifferencesTest {

@@ -59,7 +59,7 @@ class MetricsIT {
         assertThat(here).containsExactlyInAnyOrderEntriesOf(expected);
     }
 
-    /** Metrics that docs/compatibility.md lists as the same must also have equal values. */
+    /** Metrics that docs/reference/compatibility.md lists as the same must also have equal values. */
     @Test
     void metricsDocumentedAsTheSameHaveEqualValues() throws Exception {
         Map<String, Double> expected = same(scrape(Binaries.etcd(), "etcd"));

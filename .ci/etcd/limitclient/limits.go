@@ -26,7 +26,7 @@ const (
 	megabyte = 1_000_000
 )
 
-// The limits of docs/operations/limits.md. Each requires the number that the manual states.
+// The limits of docs/operations/sizing.md and limits.md. Each requires the number that the manual states.
 var limits = map[string]limit{
 	"watch-streams": watchStreams, "watches": watches, "keep-alive-streams": keepAliveStreams, "waiting-locks": waitingLocks,
 	"open-calls": openCalls, "large-requests": largeRequests, "large-responses": largeResponses, "gateway-watches": gatewayWatches,

@@ -30,7 +30,7 @@
 {{ mul (regexFind "^[0-9]+" . | atoi) (get (dict "Mi" 1 "Gi" 1024 "Ti" 1048576) (regexFind ".i$" .)) }}
 {{- end }}
 
-{{/* The volume size that fits the quota. See "Disk use" in docs/operations/limits.md. */}}
+{{/* The volume size that fits the quota. See "Disk use" in docs/operations/sizing.md. */}}
 {{- define "metastore.fittingSize" -}}
 {{ div (include "metastore.mebibytes" .Values.quota | mul 7 | add 1023) 1024 | add 6 }}Gi
 {{- end }}

@@ -66,6 +66,9 @@ class JavaSnippetsTest {
                                 "docs/java/embedding.md",
                                 "docs/java/embedded-cluster.md",
                                 "docs/java/transactions.md",
+                                "docs/java/locks.md",
+                                "docs/java/work-queues.md",
+                                "docs/java/recipes.md",
                                 "docs/java/client.md",
                                 "docs/reference/grpc-client.md",
                                 "docs/java/test-clusters.md")

@@ -6,7 +6,7 @@ import java.util.List;
 final class ByHand {
     private ByHand() {}
 
-    /** The steps of docs/operations/enable-peer-tls.md. */
+    /** The steps of docs/operations/security.md#with-certificates. */
     static void enablePeerTlsInTwoRounds(Operator operator) {
         List<Host> all = operator.hosts(3);
         operator.bootstrap(all, "new");

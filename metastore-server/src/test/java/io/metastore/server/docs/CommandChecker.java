@@ -6,7 +6,7 @@ import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.features.backup.SnapshotCommand;
-import io.metastore.server.internal.features.backup.continuous.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.internal.features.diagnostics.stats.StatsCommand;
 import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.internal.process.cli.OfflineCommand;

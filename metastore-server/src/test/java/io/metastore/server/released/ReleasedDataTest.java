@@ -13,7 +13,7 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.ServerConfig.StorageEngine;
-import io.metastore.server.internal.features.backup.continuous.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

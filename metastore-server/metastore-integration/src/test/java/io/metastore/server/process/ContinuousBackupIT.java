@@ -26,7 +26,7 @@ import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
-import io.metastore.server.internal.features.backup.continuous.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

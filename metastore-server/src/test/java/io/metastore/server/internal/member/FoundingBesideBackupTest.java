@@ -13,7 +13,7 @@ import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
-import io.metastore.server.internal.features.backup.continuous.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.internal.features.backup.s3.FakeS3;
 import io.metastore.server.internal.features.backup.s3.IsolatedSdk;
 import io.metastore.server.internal.features.backup.store.Location;

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.standby;
 
+import io.metastore.server.internal.features.standby.following.Seed;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -34,7 +35,7 @@ public final class SeedGuard implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        if (!Standby.isIncomplete(state) || isServed(call.getMethodDescriptor().getFullMethodName())) {
+        if (!Seed.isIncomplete(state) || isServed(call.getMethodDescriptor().getFullMethodName())) {
             return next.startCall(call, headers);
         }
         call.close(EtcdError.STANDBY_NOT_SEEDED.status(), new Metadata());

@@ -1,5 +1,18 @@
 package io.metastore.server.internal.features.standby;
 
+import io.metastore.server.internal.features.standby.following.Seed;
+import io.metastore.server.internal.features.standby.following.Lag;
+import io.metastore.server.internal.features.standby.following.LeaderCall;
+import io.metastore.server.internal.features.standby.following.LocalFiles;
+import io.metastore.server.internal.features.standby.following.LocalSpace;
+import io.metastore.server.internal.features.standby.following.PreviousStateQuery;
+import io.metastore.server.internal.features.standby.following.PreviousStates;
+import io.metastore.server.internal.features.standby.following.SessionLoop;
+import io.metastore.server.internal.features.standby.promotion.Promoter;
+import io.metastore.server.internal.features.standby.promotion.SourceSearch;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.SourceAddresses;
+import io.metastore.server.internal.features.standby.source.SourceProbe;
 import com.google.common.collect.Comparators;
 import io.metastore.api.EtcdError;
 import io.metastore.api.log.StandbyState;
@@ -111,12 +124,6 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 this::promoteAsLeader);
     }
 
-    /** Whether this is a standby that has not finished its first copy of the source's data (see {@link Seed}). */
-    public static boolean isIncomplete(StateMachine state) {
-        StandbyState now = state.standby();
-        return now.getActive() && now.getSeeds() == 0;
-    }
-
     /** Acts on {@code --standby-of}. Call it after the member has caught up, and before it serves clients. */
     public void start(Metrics metrics) throws StartException, IOException, InterruptedException {
         StandbyConfig flags = config.standby().orElse(null);
@@ -149,7 +156,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             }
             flags.key().ifPresent(SecretFiles::warnIfShared);
             begin();
-            files.addresses().remember(isIncomplete(state));
+            files.addresses().remember(Seed.isIncomplete(state));
             startLoop(flags);
         }
     }

@@ -10,13 +10,7 @@
  *          +-- polls: LeaseSync, AuthSync, Verifier ------------------+
  * }</pre>
  *
- * <ul>
- *   <li>Following: {@code SessionLoop} runs one {@code Session} per connection and term. {@code Continuity} first checks
- *       that the source continues the copy, and {@code Lag} holds linearizable reads until the copy is current.
- *   <li>Promotion: {@code Promoter} runs a {@code Switchover}, which raises the {@code Fence}. {@code SourceSearch} looks
- *       for a source that is said to be lost. {@code FormerSource} does the work that remains afterwards, and
- *       {@code FenceKeeper} keeps the source fenced.
- * </ul>
+ * <p>The package {@code promotion} uses {@code following}, and both use {@code source}.
  *
  * <p>The reasons for this design:
  *

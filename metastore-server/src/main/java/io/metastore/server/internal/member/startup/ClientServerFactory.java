@@ -1,5 +1,6 @@
 package io.metastore.server.internal.member.startup;
 
+import io.metastore.server.internal.features.standby.following.Seed;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -258,7 +259,7 @@ final class ClientServerFactory {
     }
 
     private static Optional<EtcdError> refusalToRead(StateMachine state) {
-        if (Standby.isIncomplete(state)) {
+        if (Seed.isIncomplete(state)) {
             return Optional.of(EtcdError.STANDBY_NOT_SEEDED);
         }
         return FenceStatus.of(state).isSuperseded() ? Optional.of(EtcdError.FENCED) : Optional.empty();

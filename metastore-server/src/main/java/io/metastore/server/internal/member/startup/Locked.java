@@ -6,7 +6,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.MisplacedRestore;
 import io.metastore.server.internal.features.backup.InitialRestore;
-import io.metastore.server.internal.features.backup.continuous.EarlierBackup;
+import io.metastore.server.internal.features.backup.continuous.write.EarlierBackup;
 import io.metastore.server.internal.features.etcdimport.EtcdImport;
 import io.metastore.server.internal.member.founding.BootstrapDriver;
 import io.metastore.server.internal.member.peers.PollLoop;

@@ -13,7 +13,7 @@ import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.metrics.RequestMetrics;
 import io.metastore.server.internal.base.scheduler.WritePacer;
-import io.metastore.server.internal.features.backup.continuous.ContinuousBackup;
+import io.metastore.server.internal.features.backup.continuous.write.ContinuousBackup;
 import io.metastore.server.internal.member.Bootstrap;
 import io.metastore.server.internal.member.metrics.MemberMetrics;
 import io.metastore.server.internal.member.metrics.RaftMetrics;

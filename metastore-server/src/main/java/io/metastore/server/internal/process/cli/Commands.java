@@ -11,7 +11,7 @@ import io.metastore.server.config.Version;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.server.internal.features.backup.SnapshotCommand;
-import io.metastore.server.internal.features.backup.continuous.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.internal.features.diagnostics.stats.StatsCommand;
 import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.internal.process.logging.CommandLog;

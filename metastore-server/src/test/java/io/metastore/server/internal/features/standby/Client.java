@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.standby;
 
+import io.metastore.server.internal.features.standby.source.Source;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;

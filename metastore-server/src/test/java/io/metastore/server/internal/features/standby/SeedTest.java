@@ -1,5 +1,15 @@
 package io.metastore.server.internal.features.standby;
 
+import io.metastore.server.internal.features.standby.following.Continuity;
+import io.metastore.server.internal.features.standby.following.Lag;
+import io.metastore.server.internal.features.standby.following.LeaseSync;
+import io.metastore.server.internal.features.standby.following.LocalSpace;
+import io.metastore.server.internal.features.standby.following.PreviousStates;
+import io.metastore.server.internal.features.standby.following.RecordWriter;
+import io.metastore.server.internal.features.standby.following.Seed;
+import io.metastore.server.internal.features.standby.following.StepLog;
+import io.metastore.server.internal.features.standby.source.Scope;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -298,7 +308,7 @@ class SeedTest {
         StepLog log = attach(commits, scope);
         try (BoltFile file = snapshotOf(source)) {
             Seed seed = new Seed(standby, new EtcdSnapshotReader(file), new RecordWriter(log, bytes -> {}), scope);
-            if (!Standby.isIncomplete(standby)) {
+            if (!Seed.isIncomplete(standby)) {
                 new Continuity(standby).require(new EtcdSnapshotReader(file), scope);
             }
             seed.copyRecords();

@@ -15,7 +15,7 @@ import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.internal.storage.MarksFile;
 import io.metastore.server.config.Flag;
-import io.metastore.server.internal.features.backup.continuous.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import java.io.ByteArrayOutputStream;

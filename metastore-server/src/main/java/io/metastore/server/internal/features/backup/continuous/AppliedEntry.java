@@ -3,4 +3,4 @@ package io.metastore.server.internal.features.backup.continuous;
 import java.nio.ByteBuffer;
 
 /** A log entry and the position after it. An entry without commands has no data. */
-record AppliedEntry(Position position, ByteBuffer data) {}
+public record AppliedEntry(Position position, ByteBuffer data) {}

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The age of the newest state that was restorable. A file keeps it, so that restarts cannot hide a failing backup. */
-final class BackupAge {
+public final class BackupAge {
     private static final Logger LOG = LoggerFactory.getLogger(BackupAge.class);
 
     private final Path file;
@@ -27,11 +27,11 @@ final class BackupAge {
         }
     }
 
-    Duration get() {
+    public Duration get() {
         return Duration.ofNanos(System.nanoTime() - nanos);
     }
 
-    void restorableAt(long confirmedNanos) {
+    public void restorableAt(long confirmedNanos) {
         nanos = confirmedNanos;
         try {
             PositionFile.overwrite(file, Longs.toByteArray(System.currentTimeMillis() - get().toMillis()));

@@ -20,20 +20,20 @@ import java.util.stream.Collectors;
  * A chain: one directory of a member's backup, with full snapshots and an unbroken sequence of {@link Increment}s,
  * which are files of log entries.
  */
-final class Chain {
+public final class Chain {
     /** Names the newest increment. It sorts first, so that a copy of a live backup reads it before the increments. */
-    static final String HEAD = "00-head";
+    public static final String HEAD = "00-head";
     /** Holds the {@link Lineage} and the member's {@link Origin}. A chain that has it must also have a {@link #HEAD}. */
-    static final String ORIGIN = "00-origin";
+    public static final String ORIGIN = "00-origin";
     /**
      * Has a version for the first new increment after each restart. A store that ignores {@code If-None-Match} lets the
      * previous process's delayed upload replace that increment at any later time, so readers always check where it ends.
      */
-    static final String RESUMED = "00-resumed";
+    public static final String RESUMED = "00-resumed";
     /** The field of the origin file for {@link OpenChain#seeds}. */
-    static final String SEEDS = "seeds";
+    public static final String SEEDS = "seeds";
     /** The field of the origin file for {@link ContinuousBackup#initialId}. */
-    static final String INITIAL_ID = "initial-id";
+    public static final String INITIAL_ID = "initial-id";
 
     private final Location directory;
     private final List<String> problems = new ArrayList<>();
@@ -57,7 +57,7 @@ final class Chain {
     }
 
     /** Reads the chain mostly from its file names, without verifying the contents. */
-    static Chain read(Location directory) throws IOException {
+    public static Chain read(Location directory) throws IOException {
         return read(directory, false, Progress.none(), Set.of(), Set.of());
     }
 
@@ -66,7 +66,7 @@ final class Chain {
      * @param corrupt files to leave out in any case
      * @param suspect increments whose end is compared with the next one's start in any case
      */
-    static Chain read(
+    public static Chain read(
             Location directory, boolean verify, Progress progress, Set<Location> corrupt, Set<Location> suspect)
             throws IOException {
         Chain chain = new Chain(directory);
@@ -91,7 +91,7 @@ final class Chain {
         return chain;
     }
 
-    static void writeHead(Increment newest, Overwrites overwrites) throws IOException {
+    public static void writeHead(Increment newest, Overwrites overwrites) throws IOException {
         Marker head = new Marker(Map.of(
                 "sequence",
                 newest.sequence(),
@@ -105,64 +105,64 @@ final class Chain {
     }
 
     /** Call it before the increment is uploaded. */
-    static void markResumed(Increment first) throws IOException {
+    public static void markResumed(Increment first) throws IOException {
         Location marker = markerOf(first.file().parent(), RESUMED, first.sequence());
         if (!marker.exists()) {
             new Marker(Map.of()).write(marker);
         }
     }
 
-    static Location markerOf(Location chain, String name, long sequence) {
+    public static Location markerOf(Location chain, String name, long sequence) {
         return Overwrites.versionOf(chain.resolve(name), Increment.number(sequence));
     }
 
-    Location directory() {
+    public Location directory() {
         return directory;
     }
 
     /** The runs of consecutive increments. There is more than one only if files are corrupt or missing. */
-    List<LogRange> ranges() {
+    public List<LogRange> ranges() {
         return ranges;
     }
 
     /** The ranges that have a snapshot. */
-    List<Span> spans() {
+    public List<Span> spans() {
         return spans;
     }
 
-    List<String> problems() {
+    public List<String> problems() {
         return problems;
     }
 
-    List<Location> corruptFiles() {
+    public List<Location> corruptFiles() {
         return corruptFiles;
     }
 
-    Lineage lineage() {
+    public Lineage lineage() {
         return lineage;
     }
 
-    Optional<Origin> origin() {
+    public Optional<Origin> origin() {
         return origin;
     }
 
     /** 0 if unknown. */
-    long initialId() {
+    public long initialId() {
         return initialId;
     }
 
     /** The last revision that the member is known to have written here, restorable or not. */
-    long writtenRevision() {
+    public long writtenRevision() {
         return writtenRevision;
     }
 
     /** The last index written to a damaged chain, or else 0. A loss of auth or lease changes does not show in revisions. */
-    long damagedUpToIndex() {
+    public long damagedUpToIndex() {
         return problems.isEmpty() ? 0 : headIndex;
     }
 
     /** The time in the {@link #HEAD} file, or 0. */
-    long writtenMillis() {
+    public long writtenMillis() {
         return writtenMillis;
     }
 
@@ -170,11 +170,11 @@ final class Chain {
         return confirmedUntil;
     }
 
-    boolean hasSnapshot() {
+    public boolean hasSnapshot() {
         return !snapshots.isEmpty();
     }
 
-    long lastIndex() {
+    public long lastIndex() {
         return spans.stream().mapToLong(span -> span.last().index()).max().orElse(0);
     }
 

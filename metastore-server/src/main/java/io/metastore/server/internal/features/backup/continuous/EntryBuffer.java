@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Passes entries from the apply thread to the backup thread. When full, it drops entries instead of blocking, and the
  * backup reads them from the {@link AppliedLog}.
  */
-final class EntryBuffer implements EntryListener {
-    static final String OVERFLOW = "the backup directory is slower than the writes";
+public final class EntryBuffer implements EntryListener {
+    public static final String OVERFLOW = "the backup directory is slower than the writes";
 
     private static final int ENTRY_OVERHEAD_BYTES = 160;
     /** Keeps each fsync short, because entries queue up meanwhile. */
@@ -40,9 +40,9 @@ final class EntryBuffer implements EntryListener {
     private @Nullable String endReason = "not started";
 
     /** @param endReason why no entries follow these, if so */
-    record Taken(List<AppliedEntry> entries, @Nullable String endReason) {}
+    public record Taken(List<AppliedEntry> entries, @Nullable String endReason) {}
 
-    EntryBuffer(StateMachine state, InstantSource clock, long maxBytes) {
+    public EntryBuffer(StateMachine state, InstantSource clock, long maxBytes) {
         this.state = state;
         this.clock = clock;
         this.maxBytes = maxBytes;
@@ -88,7 +88,7 @@ final class EntryBuffer implements EntryListener {
     }
 
     /** Starts collecting the entries after the returned position. Returns null once closed. */
-    synchronized @Nullable Position begin() {
+    public synchronized @Nullable Position begin() {
         if (closed) {
             return null;
         }
@@ -101,45 +101,45 @@ final class EntryBuffer implements EntryListener {
         return last;
     }
 
-    synchronized void end(String reason) {
+    public synchronized void end(String reason) {
         if (endReason == null) {
             endReason = reason;
             notifyAll();
         }
     }
 
-    synchronized void close() {
+    public synchronized void close() {
         closed = true;
         end("the member is stopping");
     }
 
     /** The number of times that a standby was seeded up to the last collected entry. */
-    synchronized long seeds() {
+    public synchronized long seeds() {
         return collectedSeeds;
     }
 
     /** Ends the current or next {@link #await} at once. */
-    synchronized void requestFlush() {
+    public synchronized void requestFlush() {
         flushRequested = true;
         notifyAll();
     }
 
-    synchronized boolean hasEnded() {
+    public synchronized boolean hasEnded() {
         return endReason != null;
     }
 
-    synchronized long lastIndex() {
+    public synchronized long lastIndex() {
         return last.index();
     }
 
     /** Lets a full buffer discard the entries up to an index, which the previous chain probably has. */
-    synchronized void beginReplay(long index) {
+    public synchronized void beginReplay(long index) {
         replayIndex = index;
         replaying = true;
     }
 
     /** The latest position at or before the end of the replay, or the start if that is later. */
-    synchronized Position replayed() {
+    public synchronized Position replayed() {
         return entries.stream()
                 .map(AppliedEntry::position)
                 .takeWhile(position -> position.index() <= replayIndex)
@@ -147,7 +147,7 @@ final class EntryBuffer implements EntryListener {
     }
 
     /** Returns the position before the remaining entries. */
-    synchronized Position endReplay(boolean discard) {
+    public synchronized Position endReplay(boolean discard) {
         if (discard) {
             discardReplayed();
         }
@@ -171,7 +171,7 @@ final class EntryBuffer implements EntryListener {
     }
 
     /** Releases the entries taken before, and waits until enough are queued for one write. */
-    synchronized void await(long deadlineNanos) throws InterruptedException {
+    public synchronized void await(long deadlineNanos) throws InterruptedException {
         takenBytes = 0;
         while (endReason == null
                 && !flushRequested
@@ -181,7 +181,7 @@ final class EntryBuffer implements EntryListener {
         }
     }
 
-    synchronized Taken take() {
+    public synchronized Taken take() {
         Taken taken = new Taken(entries, endReason);
         entries = new ArrayList<>();
         takenBytes = queuedBytes;

@@ -10,21 +10,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A snapshot file in etcd's format. Its name holds its applied index and the time at which it was taken. */
-record FullSnapshot(Location file, long index, long millis) {
+public record FullSnapshot(Location file, long index, long millis) {
     private static final Pattern NAME = Pattern.compile("(\\d{16})-(\\d{1,16})\\.db");
 
-    static String name(long index, long millis) {
+    public static String name(long index, long millis) {
         return String.format(Locale.ROOT, "%016d-%d.db", index, millis);
     }
 
-    static Optional<FullSnapshot> of(Location file) {
+    public static Optional<FullSnapshot> of(Location file) {
         Matcher name = NAME.matcher(file.name());
         return name.matches()
                 ? Optional.of(new FullSnapshot(file, Long.parseLong(name.group(1)), Long.parseLong(name.group(2))))
                 : Optional.empty();
     }
 
-    void verify(Progress progress) throws IOException {
+    public void verify(Progress progress) throws IOException {
         if (!SnapshotChecksum.matches(file, progress)) {
             throw new IOException("truncated, or checksum mismatch");
         }

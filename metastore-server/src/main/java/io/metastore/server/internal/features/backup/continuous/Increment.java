@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * A file of consecutive log entries; docs/internals/backup-format.md specifies it. The footer is read on first use,
  * because a day has thousands of increments and each read is a request to object storage.
  */
-final class Increment {
+public final class Increment {
     /** Larger files are read twice instead of being held in memory. */
     static final int MAX_BUFFERED_BYTES = 6 << 20;
 
@@ -55,15 +55,15 @@ final class Increment {
         boolean visit(AppliedEntry entry) throws IOException;
     }
 
-    Increment(Location file) {
+    public Increment(Location file) {
         this.file = file;
     }
 
-    static boolean matches(Location file) {
+    public static boolean matches(Location file) {
         return NAME.matcher(file.name()).matches();
     }
 
-    static String name(long sequence) {
+    public static String name(long sequence) {
         return number(sequence) + SUFFIX;
     }
 
@@ -71,28 +71,28 @@ final class Increment {
         return String.format(Locale.ROOT, "%016d", sequence);
     }
 
-    Location file() {
+    public Location file() {
         return file;
     }
 
-    long sequence() {
+    public long sequence() {
         return Long.parseLong(file.name().replace(SUFFIX, ""));
     }
 
-    long clusterId() throws IOException {
+    public long clusterId() throws IOException {
         return footer().clusterId();
     }
 
     /** The position before the first entry, which is the end of the previous increment. */
-    Position start() throws IOException {
+    public Position start() throws IOException {
         return footer().start();
     }
 
-    Position end() throws IOException {
+    public Position end() throws IOException {
         return footer().end();
     }
 
-    InSync inSync() throws IOException {
+    public InSync inSync() throws IOException {
         return footer().inSync();
     }
 
@@ -138,7 +138,7 @@ final class Increment {
     }
 
     /** Reads and checks the whole file. */
-    Entries verify() throws IOException {
+    public Entries verify() throws IOException {
         try {
             Entries entries = new Entries();
             entries.check();
@@ -150,7 +150,7 @@ final class Increment {
     }
 
     /** The contents of a verified file. */
-    final class Entries {
+    public final class Entries {
         private final long bodyBytes = bodyBytes();
         private byte @Nullable [] buffered;
 
@@ -186,7 +186,7 @@ final class Increment {
             }
         }
 
-        void forEach(Visitor visitor) throws IOException {
+        public void forEach(Visitor visitor) throws IOException {
             try (DataInputStream in = new DataInputStream(open())) {
                 in.skipNBytes(HEADER_BYTES);
                 for (long offset = HEADER_BYTES; offset < bodyBytes; ) {
@@ -220,7 +220,7 @@ final class Increment {
     }
 
     /** Writes one increment. */
-    static final class Writer implements AutoCloseable {
+    public static final class Writer implements AutoCloseable {
         private final Increment increment;
         private final Upload out;
         private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).putInt(MAGIC);
@@ -230,7 +230,7 @@ final class Increment {
         private long allowedBytes;
         private Position end;
 
-        Writer(Location file, Position start, boolean exact, SpaceCheck space) throws IOException {
+        public Writer(Location file, Position start, boolean exact, SpaceCheck space) throws IOException {
             this.space = space;
             buffer.putInt(exact ? FORMAT : RECOVERED_FORMAT);
             this.increment = new Increment(file);
@@ -239,13 +239,13 @@ final class Increment {
             this.end = start;
         }
 
-        void appendAll(List<AppliedEntry> entries) throws IOException {
+        public void appendAll(List<AppliedEntry> entries) throws IOException {
             for (AppliedEntry entry : entries) {
                 append(entry);
             }
         }
 
-        void append(AppliedEntry entry) throws IOException {
+        public void append(AppliedEntry entry) throws IOException {
             if (buffer.remaining() < ENTRY_HEADER_BYTES) {
                 flush();
             }
@@ -262,7 +262,7 @@ final class Increment {
             }
         }
 
-        Increment publish(long clusterId, InSync inSync, boolean isNew) throws IOException {
+        public Increment publish(long clusterId, InSync inSync, boolean isNew) throws IOException {
             flush();
             int bodyCrc = (int) crc.getValue();
             ByteBuffer footer =

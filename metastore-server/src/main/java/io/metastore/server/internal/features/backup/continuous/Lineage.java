@@ -14,15 +14,15 @@ import java.util.Map;
  * @param beganMillis when the history began; 0 if unknown
  * @param recorded false for a chain of an earlier release, whose ID is derived from its path
  */
-record Lineage(long id, long beganMillis, boolean recorded) {
+public record Lineage(long id, long beganMillis, boolean recorded) {
     private static final String LINK = "00-peer-";
 
-    static Lineage create(long beganMillis) {
+    public static Lineage create(long beganMillis) {
         return new Lineage(new SecureRandom().nextLong() | 1, beganMillis, true);
     }
 
     /** @param origin the fields of the chain's {@link Chain#ORIGIN} file */
-    static Lineage of(Location chain, Map<String, Long> origin) {
+    public static Lineage of(Location chain, Map<String, Long> origin) {
         Long id = origin.get("lineage");
         String path = chain.parent().name() + "/" + chain.name();
         return id == null
@@ -35,20 +35,20 @@ record Lineage(long id, long beganMillis, boolean recorded) {
                 : new Lineage(id, origin.getOrDefault("began", 0L), true);
     }
 
-    Lineage inherited() {
+    public Lineage inherited() {
         return new Lineage(id, beganMillis, true);
     }
 
-    Map<String, Long> fields() {
+    public Map<String, Long> fields() {
         return recorded ? Map.of("lineage", id, "began", beganMillis) : Map.of();
     }
 
     /** The name of the file which records that two lineages had a log entry in common. */
-    String linkTo(Lineage other) {
+    public String linkTo(Lineage other) {
         return String.format(Locale.ROOT, "%s%016x-%016x", LINK, Math.min(id, other.id), Math.max(id, other.id));
     }
 
-    static boolean isLink(Location file) {
+    public static boolean isLink(Location file) {
         return file.name().startsWith(LINK);
     }
 }

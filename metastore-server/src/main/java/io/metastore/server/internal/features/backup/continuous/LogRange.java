@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** Consecutive {@link Increment} files of a backup. Lookups are binary searches, which read only a few files. */
-record LogRange(List<Increment> increments, long clusterId, Position start, Position end) {
+public record LogRange(List<Increment> increments, long clusterId, Position start, Position end) {
 
     static LogRange of(List<Increment> increments) throws IOException {
         Increment first = increments.getFirst();
@@ -21,18 +21,18 @@ record LogRange(List<Increment> increments, long clusterId, Position start, Posi
     }
 
     /** The increments from the first one that reaches the index. */
-    List<Increment> from(long index) throws IOException {
+    public List<Increment> from(long index) throws IOException {
         return increments.subList(countWhile(position -> position.index() < index), increments.size());
     }
 
     /** The increments that hold the entries after one index, up to and including another. */
-    List<Increment> between(long after, long last) throws IOException {
+    public List<Increment> between(long after, long last) throws IOException {
         int from = countWhile(position -> position.index() <= after);
         int to = Math.min(increments.size(), countWhile(position -> position.index() < last) + 1);
         return increments.subList(from, Math.max(from, to));
     }
 
-    Position atIndex(long index) throws IOException {
+    public Position atIndex(long index) throws IOException {
         int count = countWhile(position -> position.index() < index);
         if (count < increments.size() && increments.get(count).end().index() == index) {
             return increments.get(count).end();
@@ -41,7 +41,7 @@ record LogRange(List<Increment> increments, long clusterId, Position start, Posi
     }
 
     /** The first exact position that follows the index, or the end. */
-    Position after(long index) throws IOException {
+    public Position after(long index) throws IOException {
         int count = countWhile(position -> position.index() <= index);
         Position[] found = {end};
         if (count < increments.size()) {
@@ -54,7 +54,7 @@ record LogRange(List<Increment> increments, long clusterId, Position start, Posi
     }
 
     /** The position before the first entry that fails a test, which all later entries must fail too. */
-    Position lastWhile(Predicate<Position> test) throws IOException {
+    public Position lastWhile(Predicate<Position> test) throws IOException {
         int count = countWhile(test);
         if (count == increments.size()) {
             return end;

@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
  * The subdirectory of the backup directory that only this member writes. It is named after a random ID in the data
  * directory, because a restored or unrelated cluster can have the same names, cluster ID and member IDs.
  */
-final class MemberDirectory {
+public final class MemberDirectory {
     /** Holds the creation time of the newest chain with a snapshot, so that its loss is noticed. */
-    static final String LATEST_CHAIN = "00-latest-chain";
+    public static final String LATEST_CHAIN = "00-latest-chain";
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberDirectory.class);
     private static final String ID_FILE = "backup-id";
@@ -51,7 +51,7 @@ final class MemberDirectory {
     private final Overwrites overwrites = new Overwrites();
 
     /** Does not access the storage. */
-    MemberDirectory(BackupStorage storage, String memberName, long initialId, Path memberData, SpaceGuard memberDisks)
+    public MemberDirectory(BackupStorage storage, String memberName, long initialId, Path memberData, SpaceGuard memberDisks)
             throws IOException {
         this.storage = storage;
         this.root = storage.root();
@@ -68,7 +68,7 @@ final class MemberDirectory {
     }
 
     /** Whether a member of that name has written one of {@link #membersIn}. */
-    static boolean belongsTo(Location directory, String memberName) {
+    public static boolean belongsTo(Location directory, String memberName) {
         return directory.name().replaceFirst("[0-9a-f]{16}$", "").equals(prefixOf(memberName));
     }
 
@@ -82,27 +82,27 @@ final class MemberDirectory {
         return id;
     }
 
-    Location path() {
+    public Location path() {
         return path;
     }
 
-    long initialId() {
+    public long initialId() {
         return initialId;
     }
 
-    PositionFile positionFile() {
+    public PositionFile positionFile() {
         return positionFile;
     }
 
-    BackupAge age() {
+    public BackupAge age() {
         return age;
     }
 
-    Overwrites overwrites() {
+    public Overwrites overwrites() {
         return overwrites;
     }
 
-    Marker origin() {
+    public Marker origin() {
         Marker none = new Marker(Map.of());
         try {
             return Marker.read(originFile).orElse(none);
@@ -112,7 +112,7 @@ final class MemberDirectory {
         }
     }
 
-    static String chainName(Instant created) {
+    public static String chainName(Instant created) {
         return CHAIN_TIME.format(created);
     }
 
@@ -125,12 +125,12 @@ final class MemberDirectory {
         }
     }
 
-    void markLatest(Location chain) throws IOException {
+    public void markLatest(Location chain) throws IOException {
         overwrites.write(path.resolve(LATEST_CHAIN), chain.name(), new Marker(Map.of("time", createdMillis(chain))));
     }
 
     /** Never creates the parent of the backup directory, whose absence suggests an unmounted volume. */
-    Location createChain(Instant now) throws IOException {
+    public Location createChain(Instant now) throws IOException {
         Location chain = path.resolve(chainName(now));
         Path local = chain.localPath().orElse(null);
         if (local == null) {
@@ -152,12 +152,12 @@ final class MemberDirectory {
     }
 
     /** Whether a file is gone although its volume is mounted. */
-    boolean isDeleted(Location file) throws IOException {
+    public boolean isDeleted(Location file) throws IOException {
         // The volume may come or go between the checks.
         return isMounted() && !file.exists() && isMounted();
     }
 
-    void requireMounted() throws IOException {
+    public void requireMounted() throws IOException {
         if (!isMounted()) {
             throw new IOException("the parent directory of " + root + " does not exist");
         }
@@ -167,20 +167,20 @@ final class MemberDirectory {
         return root.parent().localPath().map(Files::isDirectory).orElse(true);
     }
 
-    List<Location> chains() throws IOException {
+    public List<Location> chains() throws IOException {
         return chainsIn(path);
     }
 
     /** The directories of the other members, of any cluster, that share the backup directory. */
-    List<Location> neighbors() throws IOException {
+    public List<Location> neighbors() throws IOException {
         return membersIn(root).stream().filter(other -> !other.equals(path)).toList();
     }
 
-    static List<Location> membersIn(Location root) throws IOException {
+    public static List<Location> membersIn(Location root) throws IOException {
         return directoriesIn(root, MEMBER_NAME);
     }
 
-    static List<Location> chainsIn(Location path) throws IOException {
+    public static List<Location> chainsIn(Location path) throws IOException {
         return directoriesIn(path, CHAIN_NAME);
     }
 
@@ -192,14 +192,14 @@ final class MemberDirectory {
                 : List.of();
     }
 
-    void requireSpace(long bytes) throws IOException {
+    public void requireSpace(long bytes) throws IOException {
         if (path.localPath().isPresent()
                 && !memberDisks.canSpare(path.localPath().get(), bytes)) {
             throw new IOException("the disk is nearly full, and its free space is reserved for the member's data");
         }
     }
 
-    void close() {
+    public void close() {
         storage.close();
     }
 

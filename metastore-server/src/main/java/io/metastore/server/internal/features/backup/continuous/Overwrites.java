@@ -9,20 +9,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Replaces files in place until the storage refuses that, and from then on writes new files instead. Thread-safe. */
-final class Overwrites {
+public final class Overwrites {
     private static final Logger LOG = LoggerFactory.getLogger(Overwrites.class);
 
     private volatile boolean refused;
 
-    interface Write<T> {
+    public interface Write<T> {
         T to(Location file) throws IOException;
     }
 
-    boolean areRefused() {
+    public boolean areRefused() {
         return refused;
     }
 
-    <T> T write(Location existing, Location alternative, Write<T> write) throws IOException {
+    public <T> T write(Location existing, Location alternative, Write<T> write) throws IOException {
         if (refused) {
             return write.to(alternative);
         }
@@ -49,12 +49,12 @@ final class Overwrites {
         });
     }
 
-    static Location versionOf(Location file, String version) {
+    public static Location versionOf(Location file, String version) {
         return file.parent().resolve(file.name() + "." + version);
     }
 
     /** The versions of a marker among sorted files, oldest first. */
-    static List<Location> versions(String name, List<Location> files) {
+    public static List<Location> versions(String name, List<Location> files) {
         return files.stream().filter(file -> file.name().startsWith(name + ".")).toList();
     }
 }

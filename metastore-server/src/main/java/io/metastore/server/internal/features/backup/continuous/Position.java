@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  * @param exact false inside a run of entries that were read from the Raft log, where the revision and time are those at
  *     the end of the run
  */
-record Position(long index, long term, long revision, long entryId, long millis, boolean exact) {
+public record Position(long index, long term, long revision, long entryId, long millis, boolean exact) {
     static final int BYTES = 5 * Long.BYTES;
 
     Position(long index, long term, long revision, long entryId, long millis) {
@@ -27,12 +27,12 @@ record Position(long index, long term, long revision, long entryId, long millis,
     }
 
     /** The entry's sequence number, which starts at a random value in each process; 0 without commands. */
-    static long entryIdOf(ByteBuffer data) {
+    public static long entryIdOf(ByteBuffer data) {
         EntryOrigin origin = CommandCodec.originOf(data);
         return origin == null ? 0 : origin.sequence();
     }
 
-    Position orEntryId(long earlier) {
+    public Position orEntryId(long earlier) {
         return entryId == 0 ? new Position(index, term, revision, earlier, millis, exact) : this;
     }
 
@@ -45,7 +45,7 @@ record Position(long index, long term, long revision, long entryId, long millis,
     }
 
     /** Compares the positions of two chains at one index. */
-    boolean agreesWith(Position other) {
+    public boolean agreesWith(Position other) {
         return (revision == other.revision || !exact || !other.exact)
                 && (entryId == other.entryId || entryId == 0 || other.entryId == 0);
     }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Records the last backed-up log position in the data directory, so that it is rolled back together with the state. It
  * needs no fsync: a stale, torn or missing file matches no chain, and the Raft log normally gives the same proof.
  */
-final class PositionFile {
+public final class PositionFile {
     private static final Logger LOG = LoggerFactory.getLogger(PositionFile.class);
 
     private final Path file;
@@ -24,7 +24,7 @@ final class PositionFile {
         this.file = memberData.resolve("backup-position");
     }
 
-    void write(Position position) {
+    public void write(Position position) {
         try {
             overwrite(file, bytes(position));
         } catch (IOException failure) {
@@ -41,7 +41,7 @@ final class PositionFile {
     }
 
     /** The recorded index, or 0. */
-    long index() {
+    public long index() {
         try {
             byte[] bytes = Files.readAllBytes(file);
             return bytes.length == Position.BYTES
@@ -52,7 +52,7 @@ final class PositionFile {
         }
     }
 
-    boolean holds(Position position) {
+    public boolean holds(Position position) {
         try {
             return Arrays.equals(Files.readAllBytes(file), bytes(position));
         } catch (IOException failure) {

@@ -18,7 +18,7 @@ import java.util.concurrent.Future;
  * Reads and verifies {@link Increment} files ahead of their use, in bounded memory, to hide the latency of object
  * storage.
  */
-final class ReadAhead implements AutoCloseable {
+public final class ReadAhead implements AutoCloseable {
     private static final int THREADS = 8;
 
     private record Read(Future<Increment.Entries> entries, long bytes) {}
@@ -31,14 +31,14 @@ final class ReadAhead implements AutoCloseable {
     private long startedBytes;
     private long returnedBytes;
 
-    ReadAhead(List<Increment> increments, String activity, Progress progress) throws IOException {
+    public ReadAhead(List<Increment> increments, String activity, Progress progress) throws IOException {
         this.remaining = increments.iterator();
         this.progress = progress;
         progress.begin(activity, Chain.bytes(Lists.transform(increments, Increment::file)));
     }
 
     /** Returns the next increment's entries. After a failure, it continues with the following increment. */
-    Increment.Entries next() throws IOException {
+    public Increment.Entries next() throws IOException {
         while (remaining.hasNext()
                 && reads.size() < THREADS
                 && startedBytes - returnedBytes < EntryBuffer.INCREMENT_BYTES) {

@@ -28,15 +28,15 @@ public final class SnapshotCopy implements AutoCloseable {
         this(state.backup(Version.storage(state.members().clusterVersion())));
     }
 
-    SnapshotCopy(Backup backup) {
+    public SnapshotCopy(Backup backup) {
         this.backup = backup;
     }
 
-    long index() {
+    public long index() {
         return backup.appliedIndex();
     }
 
-    long totalBytes() {
+    public long totalBytes() {
         return backup.totalBytes();
     }
 
@@ -69,18 +69,18 @@ public final class SnapshotCopy implements AutoCloseable {
         }
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return closed;
     }
 
-    void requireOpen() throws IOException {
+    public void requireOpen() throws IOException {
         if (closed) {
             throw new IOException("the snapshot was canceled because the storage made no progress");
         }
     }
 
     /** An open copy keeps deleted data on the member's disk. Returns false if it is closed already, or being read. */
-    boolean tryClose() {
+    public boolean tryClose() {
         if (closed || !lock.tryLock()) {
             return false;
         }

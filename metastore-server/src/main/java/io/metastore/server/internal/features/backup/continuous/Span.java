@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param first the position of the first snapshot
  * @param times the first and last restorable time
  */
-record Span(
+public record Span(
         Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log, Position first, InSync times) {
 
     static Span of(Location directory, Lineage lineage, List<FullSnapshot> snapshots, LogRange log) throws IOException {
@@ -23,17 +23,17 @@ record Span(
         return new Span(directory, lineage, snapshots, log, first, new InSync(from, log.confirmedUntil()));
     }
 
-    Position last() {
+    public Position last() {
         return log.end();
     }
 
-    long bytes() throws IOException {
+    public long bytes() throws IOException {
         return Chain.bytes(Lists.transform(snapshots, FullSnapshot::file))
                 + Chain.bytes(Lists.transform(log.increments(), Increment::file));
     }
 
     /** Returns empty if the member was not in sync with a quorum at the time. */
-    Optional<Position> atTime(long millis) throws IOException {
+    public Optional<Position> atTime(long millis) throws IOException {
         if (!times.contains(millis)) {
             return Optional.empty();
         }
@@ -53,7 +53,7 @@ record Span(
     }
 
     /** The newest snapshot at or before a restorable position. */
-    FullSnapshot baseOf(Position position) {
+    public FullSnapshot baseOf(Position position) {
         return snapshots.reversed().stream()
                 .filter(snapshot -> snapshot.index() <= position.index())
                 .findFirst()

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A restore records the lineage of its snapshot as {@code parent}. The timeline with that lineage is then the parent
  * of the new one, unless several timelines share the lineage because a data directory was cloned.
  */
-final class Timeline {
+public final class Timeline {
     private static final long MAX_CLOCK_SKEW_MILLIS = 60_000;
 
     private final List<Chain> chains = new ArrayList<>();
@@ -38,8 +38,8 @@ final class Timeline {
     private boolean forksAtOrigin = true;
 
     /** The revisions between two restorable ones. */
-    record Gap(long before, long after) {
-        String describe() {
+    public record Gap(long before, long after) {
+        public String describe() {
             return "no chain has revisions " + (before + 1) + " to " + (after - 1);
         }
     }
@@ -61,7 +61,7 @@ final class Timeline {
      * @param chains sorted by member and then by age
      * @param links the names of the members' {@linkplain Lineage#linkTo link} files
      */
-    static List<Timeline> group(List<Chain> chains, Set<String> links) throws IOException {
+    public static List<Timeline> group(List<Chain> chains, Set<String> links) throws IOException {
         List<Timeline> parts = groupWithinMembers(chains);
         parts.sort(Comparator.comparingLong(Timeline::beganMillis));
         // A later part can connect two earlier ones.
@@ -167,11 +167,11 @@ final class Timeline {
                 && origin.map(source).equals(other.origin.map(source));
     }
 
-    boolean hasLineage(long id) {
+    public boolean hasLineage(long id) {
         return chains.stream().anyMatch(chain -> chain.lineage().id() == id);
     }
 
-    boolean sharesEntryWith(Chain chain) throws IOException {
+    public boolean sharesEntryWith(Chain chain) throws IOException {
         return !chain.ranges().isEmpty() && match(new Timeline(chain), 0) == Match.SAME;
     }
 
@@ -236,7 +236,7 @@ final class Timeline {
     }
 
     /** Returns the timeline that the restore or rollback names as its source, unless clones share that name. */
-    Optional<Timeline> parentAmong(List<Timeline> earlier) {
+    public Optional<Timeline> parentAmong(List<Timeline> earlier) {
         List<Timeline> named = earlier.stream()
                 .filter(other ->
                         origin.isPresent() && other.hasLineage(origin.get().parent()))
@@ -245,17 +245,17 @@ final class Timeline {
     }
 
     /** The last revision that this timeline is known to share with its parent, or 0. */
-    long sharedRevision() {
+    public long sharedRevision() {
         return forksAtOrigin ? origin.map(Origin::revision).orElse(0L) : 0;
     }
 
     /** False for a copy that ran alongside the other timeline, even if retention has deleted that period. */
-    boolean beganAfter(Timeline other) {
+    public boolean beganAfter(Timeline other) {
         return other.lastMillis() < beganMillis();
     }
 
     /** Names this timeline even if others are added or removed. Any of its lineages does. */
-    String id() {
+    public String id() {
         return HexFormat.of().toHexDigits(chains.getLast().lineage().id());
     }
 
@@ -266,32 +266,32 @@ final class Timeline {
                 .reduce(firstMillis(), Math::min);
     }
 
-    List<Chain> chains() {
+    public List<Chain> chains() {
         return chains;
     }
 
-    Optional<Origin> origin() {
+    public Optional<Origin> origin() {
         return origin;
     }
 
-    long clusterId() {
+    public long clusterId() {
         return chains.getFirst().ranges().getFirst().clusterId();
     }
 
-    List<Span> spans() {
+    public List<Span> spans() {
         return chains.stream().flatMap(chain -> chain.spans().stream()).toList();
     }
 
     /** The span that reaches furthest. */
-    Optional<Span> latest() {
+    public Optional<Span> latest() {
         return spans().stream().max(Comparator.comparingLong(span -> span.last().index()));
     }
 
-    long writtenRevision() {
+    public long writtenRevision() {
         return chains.stream().mapToLong(Chain::writtenRevision).max().orElseThrow();
     }
 
-    long lastMillis() {
+    public long lastMillis() {
         return Math.max(firstMillis(), confirmedUntil() > 0 ? confirmedUntil() : end().millis());
     }
 
@@ -317,7 +317,7 @@ final class Timeline {
         return chains.stream().flatMap(chain -> chain.ranges().stream()).toList();
     }
 
-    List<Gap> gaps() {
+    public List<Gap> gaps() {
         List<Gap> gaps = new ArrayList<>();
         long covered = 0;
         for (Span span : spans().stream()
@@ -332,7 +332,7 @@ final class Timeline {
     }
 
     /** The first gap inside one member's backup. Other gaps follow from a replaced member. */
-    Optional<Gap> firstLoss() {
+    public Optional<Gap> firstLoss() {
         return gaps().stream()
                 .filter(gap -> !Collections.disjoint(
                         membersWith(span -> span.last().revision() <= gap.before()),

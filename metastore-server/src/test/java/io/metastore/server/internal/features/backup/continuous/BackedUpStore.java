@@ -1,5 +1,7 @@
 package io.metastore.server.internal.features.backup.continuous;
 
+import io.metastore.server.internal.features.backup.continuous.write.ContinuousBackup;
+import io.metastore.server.internal.features.backup.continuous.write.Upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Uninterruptibles;

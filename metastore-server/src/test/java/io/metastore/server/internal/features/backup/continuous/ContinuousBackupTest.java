@@ -1,5 +1,10 @@
 package io.metastore.server.internal.features.backup.continuous;
 
+import io.metastore.server.internal.features.backup.continuous.restore.Ancestry;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupReader;
+import io.metastore.server.internal.features.backup.continuous.restore.Export;
+import io.metastore.server.internal.features.backup.continuous.restore.Target;
 import static io.metastore.server.internal.features.backup.continuous.BackedUpStore.path;
 import static io.metastore.server.internal.features.backup.continuous.BackedUpStore.put;
 import static org.assertj.core.api.Assertions.assertThat;

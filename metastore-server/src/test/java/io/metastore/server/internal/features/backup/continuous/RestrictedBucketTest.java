@@ -1,5 +1,7 @@
 package io.metastore.server.internal.features.backup.continuous;
 
+import io.metastore.server.internal.features.backup.continuous.restore.Ancestry;
+import io.metastore.server.internal.features.backup.continuous.restore.Catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -17,7 +17,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.base.files.FileTrees;
-import io.metastore.server.internal.features.backup.continuous.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.process.Eventually;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

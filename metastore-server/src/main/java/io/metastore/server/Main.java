@@ -55,7 +55,7 @@ public final class Main {
                             server.close();
                         },
                         "stop"));
-        EtcdLookalike.logReady(config.front().listeners(), server.clientEndpoints(), log);
+        EtcdLookalike.logReady(config.clients().listeners(), server.clientEndpoints(), log);
         manager.ready();
         server.awaitTermination();
     }

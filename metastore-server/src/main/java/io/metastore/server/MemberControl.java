@@ -46,7 +46,7 @@ public final class MemberControl {
 
     /** Whether the member requests its own promotion when it starts as a learner. */
     public boolean promotesItself() {
-        return server.config().promoteWhenReady();
+        return server.config().membership().promoteWhenReady();
     }
 
     public StoreAdmin admin() {

@@ -194,7 +194,7 @@ public final class MetaStoreServer implements AutoCloseable {
 
     /** Returns the URLs on which the member listens for gRPC clients, with their schemes and the ports actually bound. */
     public List<URI> clientUrls() {
-        return BoundPorts.urls(config.front().listeners(), running().addresses());
+        return BoundPorts.urls(config.clients().listeners(), running().addresses());
     }
 
     /** Returns the URLs on which the member listens for peers, with their schemes and the ports actually bound. */

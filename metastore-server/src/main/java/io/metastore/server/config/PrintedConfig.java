@@ -83,7 +83,7 @@ public final class PrintedConfig {
                 config.discovery().isAsked() ? "" : config.initialCluster().toString();
             case INITIAL_ADVERTISE_PEER_URLS -> InitialCluster.texts(config.advertisePeerUrls());
             case ADVERTISE_CLIENT_URLS -> InitialCluster.texts(config.advertiseClientUrls());
-            case QUOTA_BACKEND_BYTES -> String.valueOf(config.quotaBytes());
+            case QUOTA_BACKEND_BYTES -> String.valueOf(config.storage().quotaBytes());
             case CORS -> String.join(",", config.http().corsOrigins());
             default -> flag.defaultValue();
         };

@@ -22,16 +22,11 @@ public record ServerConfig(
         List<URI> advertisePeerUrls,
         InitialCluster initialCluster,
         DiscoverySrv discovery,
-        boolean joinExisting,
-        boolean forceNewCluster,
-        boolean strictReconfigCheck,
-        int maxLearners,
-        boolean promoteWhenReady,
+        MembershipConfig membership,
         long snapshotTransferBytes,
         Duration heartbeatInterval,
         Duration electionTimeout,
         long snapshotEntries,
-        long quotaBytes,
         int maxRequestBytes,
         int maxTxnOps,
         long maxConcurrentStreams,
@@ -44,21 +39,18 @@ public record ServerConfig(
         CorruptionChecks corruptionChecks,
         LogConfig log,
         SlowThresholds slow,
-        boolean fsync,
-        StorageEngine storageEngine,
-        long storageCacheBytes,
+        StorageConfig storage,
         int eventLoops,
         boolean reflection,
         Optional<AuditConfig> audit,
         int trafficSampling,
         AuthConfig auth,
         HttpAccess http,
-        ClientConfig front,
+        ClientConfig clients,
         PeerConfig peers,
         Monitoring monitoring,
         long memoryBudgetBytes,
         Optional<BackupConfig> backup,
-        StorageTuning storageTuning,
         Optional<StandbyConfig> standby) {
 
     /** The storage engine for the replicated state. */
@@ -66,6 +58,13 @@ public record ServerConfig(
         ROCKSDB,
         MEMORY
     }
+
+    /**
+     * How this member enters its cluster, and how it treats changes of the member list.
+     *
+     * @param joinExisting whether {@code --initial-cluster-state} is {@code existing}
+     */
+    public record MembershipConfig(boolean joinExisting, boolean forceNewCluster, boolean strictReconfigCheck, int maxLearners, boolean promoteWhenReady) {}
 
     /** The quota when the flag is 0 (etcd: server/storage/quota.go, DefaultQuotaBytes). */
     public static final long DEFAULT_QUOTA_BYTES = 2L << 30;
@@ -139,7 +138,6 @@ public record ServerConfig(
                     .formatted(options.get(Flag.DISCOVERY_FALLBACK)));
         }
         Duration progressInterval = progressInterval(options.get(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL));
-        long quota = typed.between(Flag.QUOTA_BACKEND_BYTES, Long.MIN_VALUE, Long.MAX_VALUE);
         int certYears = (int) typed.orDefault(Flag.SELF_SIGNED_CERT_VALIDITY, 100);
 
         ServerConfig config = new ServerConfig(
@@ -152,16 +150,15 @@ public record ServerConfig(
                 advertisePeer,
                 new InitialCluster(cluster.peerUrlsByName(), token, automatic, membershipChecks),
                 discovery,
-                state.equals("existing"),
+new MembershipConfig(state.equals("existing"),
                 typed.bool(Flag.FORCE_NEW_CLUSTER),
                 typed.bool(Flag.STRICT_RECONFIG_CHECK),
                 (int) typed.between(Flag.MAX_LEARNERS, 0, 1024),
-                options.isSet(Flag.PROMOTE_WHEN_READY) ? typed.bool(Flag.PROMOTE_WHEN_READY) : automatic,
+                options.isSet(Flag.PROMOTE_WHEN_READY) ? typed.bool(Flag.PROMOTE_WHEN_READY) : automatic),
                 typed.between(Flag.SNAPSHOT_TRANSFER_MEGABYTES, 0, 1 << 20) << 20,
                 heartbeat,
                 election,
                 typed.orDefault(Flag.SNAPSHOT_COUNT, Long.MAX_VALUE),
-                quota == 0 ? DEFAULT_QUOTA_BYTES : quota,
                 (int) typed.between(Flag.MAX_REQUEST_BYTES, 1, 1 << 30),
                 (int) typed.between(Flag.MAX_TXN_OPS, 1, Integer.MAX_VALUE),
                 typed.orDefault(Flag.MAX_CONCURRENT_STREAMS, 0xffff_ffffL),
@@ -175,9 +172,7 @@ public record ServerConfig(
                 CorruptionChecks.from(typed),
                 LogConfig.from(options, problems),
                 SlowThresholds.from(typed),
-                !typed.bool(Flag.UNSAFE_NO_FSYNC),
-                engine(options.get(Flag.STORAGE_ENGINE), problems),
-                typed.between(Flag.STORAGE_CACHE_BYTES, 0, Long.MAX_VALUE),
+                StorageConfig.from(typed),
                 (int) typed.between(Flag.EVENT_LOOPS, 0, 1024),
                 typed.bool(Flag.GRPC_REFLECTION),
                 AuditConfig.from(typed),
@@ -194,7 +189,6 @@ public record ServerConfig(
                 Monitoring.from(typed),
                 memoryBudget(typed),
                 BackupConfig.from(typed),
-                StorageTuning.from(typed),
                 StandbyConfig.from(typed));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
@@ -269,16 +263,5 @@ public record ServerConfig(
         return typed.options().get(Flag.BCRYPT_COST).equals("0")
                 ? Integer.parseInt(Flag.BCRYPT_COST.defaultValue())
                 : (int) typed.between(Flag.BCRYPT_COST, 4, 31);
-    }
-
-    private static StorageEngine engine(String name, List<String> problems) {
-        return switch (name) {
-            case "rocksdb" -> StorageEngine.ROCKSDB;
-            case "memory" -> StorageEngine.MEMORY;
-            default -> {
-                problems.add("--storage-engine: expected rocksdb or memory, found " + name);
-                yield StorageEngine.ROCKSDB;
-            }
-        };
     }
 }

@@ -33,7 +33,7 @@ class ConfigFileTest {
                 Arguments.parse(List.of("--config-file=" + file, "--force-new-cluster", "--name=n1")),
                 Map.of("ETCD_INITIAL_CLUSTER_STATE", "existing"));
 
-        assertThat(ServerConfig.from(options).forceNewCluster()).isFalse();
+        assertThat(ServerConfig.from(options).membership().forceNewCluster()).isFalse();
         assertThat(options.warnings())
                 .containsExactlyInAnyOrder(
                         "--force-new-cluster is ignored because a configuration file is used: set it in " + file,
@@ -138,14 +138,14 @@ class ConfigFileTest {
 
         assertThat(config.name()).isEqualTo("n1");
         assertThat(config.dataDir()).isEqualTo(Path.of("/var/lib/etcd"));
-        assertThat(config.front().clientUrls()).hasSize(2);
+        assertThat(config.clients().clientUrls()).hasSize(2);
         assertThat(config.advertiseClientUrls()).hasToString("[http://localhost:2379]");
         assertThat(config.initialCluster().peerUrlsByName()).containsOnlyKeys("n1");
         assertThat(config.heartbeatInterval()).isEqualTo(Duration.ofMillis(50));
         assertThat(config.watchProgressInterval()).isEqualTo(Duration.ofMinutes(10));
-        assertThat(config.quotaBytes()).isEqualTo(-1);
+        assertThat(config.storage().quotaBytes()).isEqualTo(-1);
         assertThat(config.log().outputs()).containsExactly("stdout", "/tmp/x.log");
-        assertThat(config.fsync()).isFalse();
+        assertThat(config.storage().fsync()).isFalse();
         assertThat(config.autoCompaction()).isEqualTo(new AutoCompaction.Periodic(Duration.ofMinutes(5)));
         assertThat(config.leaseCheckpoints()).isTrue();
     }
@@ -251,7 +251,7 @@ class ConfigFileTest {
                 client-transport-security: {cert-file: c, key-file: k, trusted-ca-file: ca, allowed-cn: [alice, bob]}
                 """));
 
-        assertThat(config.front().tls().allowed().commonNames()).containsExactly("alice", "bob");
+        assertThat(config.clients().tls().allowed().commonNames()).containsExactly("alice", "bob");
     }
 
     @Test
@@ -264,8 +264,8 @@ class ConfigFileTest {
                 peer-transport-security: {cert-file: c, key-file: k, trusted-ca-file: ca, allowed-uri: ['spiffe://a/d']}
                 """));
 
-        assertThat(config.front().tls().allowed().uris()).containsExactly("spiffe://a/b", "spiffe://a/c");
-        assertThat(config.front().tls().uriAsUser()).isTrue();
+        assertThat(config.clients().tls().allowed().uris()).containsExactly("spiffe://a/b", "spiffe://a/c");
+        assertThat(config.clients().tls().uriAsUser()).isTrue();
         assertThat(config.peers().tls().allowed().uris()).containsExactly("spiffe://a/d");
     }
 
@@ -427,7 +427,7 @@ class ConfigFileTest {
         String good = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
         Options options = read("cipher-suites: [%s, %s]".formatted(old, good));
 
-        assertThat(ServerConfig.from(options).front().tls().cipherSuites()).containsExactly(good);
+        assertThat(ServerConfig.from(options).clients().tls().cipherSuites()).containsExactly(good);
         assertThat(options.warnings()).containsExactly("skipping unsupported TLS cipher suite " + old);
         assertThatThrownBy(() -> ServerConfig.from(read("cipher-suites: [" + old + "]")))
                 .hasMessageContaining("only RC4 and 3DES");

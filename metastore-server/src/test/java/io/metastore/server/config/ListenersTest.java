@@ -19,7 +19,7 @@ class ListenersTest {
     private static ClientConfig clientConfig(String... arguments) throws Exception {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--advertise-client-urls=http://127.0.0.1:1");
-        return ServerConfig.from(Options.of(Arguments.parse(all), Map.of())).front();
+        return ServerConfig.from(Options.of(Arguments.parse(all), Map.of())).clients();
     }
 
     private static InetSocketAddress at(int port) {

@@ -37,19 +37,19 @@ class ServerConfigTest {
 
         assertThat(config.name()).isEqualTo("default");
         assertThat(config.dataDir()).isEqualTo(Path.of("default.etcd"));
-        assertThat(config.front().clientUrls()).hasToString("[http://localhost:2379]");
+        assertThat(config.clients().clientUrls()).hasToString("[http://localhost:2379]");
         assertThat(config.advertisePeerUrls()).hasToString("[http://localhost:2380]");
         assertThat(config.initialCluster().token()).isEqualTo("etcd-cluster");
         assertThat(config.initialCluster().peerUrlsByName()).containsOnlyKeys("default");
         assertThat(config.heartbeatInterval()).isEqualTo(Duration.ofMillis(100));
         assertThat(config.electionTimeout()).isEqualTo(Duration.ofSeconds(1));
-        assertThat(config.quotaBytes()).isEqualTo(2147483648L);
+        assertThat(config.storage().quotaBytes()).isEqualTo(2147483648L);
         assertThat(config.maxRequestBytes()).isEqualTo(1572864);
         assertThat(config.maxTxnOps()).isEqualTo(128);
         assertThat(config.maxConcurrentStreams()).isEqualTo(4294967295L);
         assertThat(config.watchProgressInterval()).isEqualTo(Duration.ofMinutes(10));
         assertThat(config.autoCompaction()).isEqualTo(new AutoCompaction.Off());
-        assertThat(config.fsync()).isTrue();
+        assertThat(config.storage().fsync()).isTrue();
         assertThat(config.leaseCheckpoints()).isFalse();
         assertThat(config.log())
                 .isEqualTo(new LogConfig("info", LogConfig.Format.JSON, List.of("stderr"), Optional.empty()));
@@ -119,12 +119,12 @@ class ServerConfigTest {
         assertThat(config.auth()).isEqualTo(defaults.auth());
         assertThat(config.snapshotEntries()).isEqualTo(defaults.snapshotEntries());
         assertThat(config.maxConcurrentStreams()).isEqualTo(defaults.maxConcurrentStreams());
-        assertThat(config.front()).isEqualTo(defaults.front());
+        assertThat(config.clients()).isEqualTo(defaults.clients());
         assertThat(config.watchProgressInterval()).isEqualTo(defaults.watchProgressInterval());
         assertThat(config.slow()).isEqualTo(defaults.slow());
         assertThat(config.autoCompaction()).isEqualTo(defaults.autoCompaction());
         assertThat(config.log()).isEqualTo(defaults.log());
-        assertThat(config("--max-learners=0").maxLearners()).isZero();
+        assertThat(config("--max-learners=0").membership().maxLearners()).isZero();
     }
 
     @Test
@@ -136,8 +136,8 @@ class ServerConfigTest {
     @ParameterizedTest
     @CsvSource({"8_000_000_000, 8000000000", "0x1F, 31", "-0b11, -3", "0o17, 15", "010, 8", "+7, 7", "0, 2147483648"})
     void acceptsGoNumberSyntax(String number, long expected) throws Exception {
-        assertThat(config("--quota-backend-bytes=" + number).quotaBytes()).isEqualTo(expected);
-        assertThat(config(Map.of("ETCD_QUOTA_BACKEND_BYTES", number)).quotaBytes())
+        assertThat(config("--quota-backend-bytes=" + number).storage().quotaBytes()).isEqualTo(expected);
+        assertThat(config(Map.of("ETCD_QUOTA_BACKEND_BYTES", number)).storage().quotaBytes())
                 .isEqualTo(expected);
     }
 
@@ -200,9 +200,9 @@ class ServerConfigTest {
 
     @Test
     void booleanFlagWithoutAValueIsTrue() throws Exception {
-        assertThat(config("--unsafe-no-fsync").fsync()).isFalse();
-        assertThat(config("--unsafe-no-fsync=false").fsync()).isTrue();
-        assertThat(config("--unsafe-no-fsync", "--name=default").fsync()).isFalse();
+        assertThat(config("--unsafe-no-fsync").storage().fsync()).isFalse();
+        assertThat(config("--unsafe-no-fsync=false").storage().fsync()).isTrue();
+        assertThat(config("--unsafe-no-fsync", "--name=default").storage().fsync()).isFalse();
     }
 
     @Test

@@ -76,7 +76,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         }
         Bootstrap found;
         try {
-            if (config.joinExisting()) {
+            if (config.membership().joinExisting()) {
                 requireServerCertificate(config.peers());
                 found = joining(cluster, cluster.requireMember(config.name()), dialer);
             } else {

@@ -36,13 +36,13 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
     static MemoryBudget of(ServerConfig config, MemoryBudget process) {
         long total = config.memoryBudgetBytes() > 0 ? config.memoryBudgetBytes() : Long.MAX_VALUE;
         long direct = Math.min(process.directBytes, total / 4);
-        if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
+        if (config.storage().engine() == ServerConfig.StorageEngine.MEMORY) {
             // Installing a snapshot holds the old and the new data at once.
             long heap = Math.min(process.heapBytes, total - total / 4);
             return new MemoryBudget(heap - heap / 3, direct, heap / 3);
         }
         long engine =
-                config.storageCacheBytes() > 0 ? config.storageCacheBytes() : Math.min(process.engineBytes, total / 4);
+                config.storage().cacheBytes() > 0 ? config.storage().cacheBytes() : Math.min(process.engineBytes, total / 4);
         return new MemoryBudget(Math.min(process.heapBytes, total / 2), direct, engine);
     }
 

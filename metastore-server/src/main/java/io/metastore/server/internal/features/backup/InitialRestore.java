@@ -45,7 +45,7 @@ public final class InitialRestore {
                     config.advertisePeerUrls().stream().map(URI::toString).collect(joining(",")),
                     false,
                     OptionalLong.empty());
-            OptionalLong heapBytes = config.storageEngine() == ServerConfig.StorageEngine.MEMORY
+            OptionalLong heapBytes = config.storage().engine() == ServerConfig.StorageEngine.MEMORY
                     ? OptionalLong.of(MemoryBudget.of(config).engineBytes())
                     : OptionalLong.empty();
             new MemberRestore(settings, Progress.inLog())

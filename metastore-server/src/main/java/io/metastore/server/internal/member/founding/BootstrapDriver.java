@@ -70,16 +70,16 @@ public final class BootstrapDriver implements AutoCloseable {
                 initialMembers(disk),
                 automatic,
                 !automatic
-                        && !config.joinExisting()
+                        && !config.membership().joinExisting()
                         && !config.peers().listeners().isEmpty(),
-                config.forceNewCluster(),
+                config.membership().forceNewCluster(),
                 config.initialCluster().membershipChecks(),
                 () -> requiresSecret.getAsBoolean() || config.peers().verifiesCertificates());
         this.knowsPeers = !disk.peers().isEmpty();
         this.machine = new BootstrapMachine(flags, disk);
         this.emptyInitialMember = flags.isInitialMember() && disk.identity() == null && !disk.used();
         BootstrapStep opened = machine.open();
-        boolean founds = emptyInitialMember && opened instanceof Resume && !config.joinExisting();
+        boolean founds = emptyInitialMember && opened instanceof Resume && !config.membership().joinExisting();
         this.first = founds && checksBackup() ? machine.waitToFound() : opened;
     }
 
@@ -92,7 +92,7 @@ public final class BootstrapDriver implements AutoCloseable {
     public static BootstrapDriver open(ServerConfig config, Runnable onRemoved) throws StartException, IOException {
         DataDirectory data = DataDirectory.open(config.dataDir());
         try {
-            if (config.forceNewCluster()) {
+            if (config.membership().forceNewCluster()) {
                 data.logLocation().requireOwnToForce();
             }
             BootstrapDriver driver = new BootstrapDriver(config, data);
@@ -103,7 +103,7 @@ public final class BootstrapDriver implements AutoCloseable {
                 LOG.warn(
                         "an earlier start has marked this data directory; metastore inspect prints why file={}",
                         exit.mark().fileIn(data));
-                if (config.forceNewCluster() && exit.mark() != StopMark.LOST) {
+                if (config.membership().forceNewCluster() && exit.mark() != StopMark.LOST) {
                     driver.warnOfIgnoredFlag();
                 }
                 throw exit.failure();
@@ -130,8 +130,8 @@ public final class BootstrapDriver implements AutoCloseable {
         List<URI> listed = cluster.peerUrlsByName().getOrDefault(config.name(), List.of());
         // It can block on DNS.
         boolean compared = config.initialCluster().automatic()
-                || config.forceNewCluster()
-                || !(config.joinExisting() || data.hasLog());
+                || config.membership().forceNewCluster()
+                || !(config.membership().joinExisting() || data.hasLog());
         return compared && UrlEquivalence.are(listed, config.advertisePeerUrls()) ? listed : config.advertisePeerUrls();
     }
 
@@ -155,7 +155,7 @@ public final class BootstrapDriver implements AutoCloseable {
     public boolean startsAlone() {
         return (resumes() || (first instanceof Poll && !flags.automatic()))
                 && !knowsPeers
-                && !config.joinExisting()
+                && !config.membership().joinExisting()
                 && flags.initial().size() == 1;
     }
 
@@ -212,13 +212,13 @@ public final class BootstrapDriver implements AutoCloseable {
         // A member that crashed before its first vote has no data to force a cluster from.
         boolean hasData = RaftNode.hasTakenPart(data.raft());
         boolean forced = ((Resume) step).force() && hasData;
-        if (config.forceNewCluster() && hasData && !forced) {
+        if (config.membership().forceNewCluster() && hasData && !forced) {
             warnOfIgnoredFlag();
         }
         try {
             return new Decision(Bootstrap.of(config, cluster, data, loop.dialer()), forced);
         } catch (StartException failure) {
-            if (emptyInitialMember && config.joinExisting() && peersWaitToFound(loop)) {
+            if (emptyInitialMember && config.membership().joinExisting() && peersWaitToFound(loop)) {
                 return decide(loop, machine.waitToFound());
             }
             throw failure;

@@ -39,7 +39,7 @@ public final class JoinRequests {
     public JoinRequests(ServerConfig config) {
         this.automatic = config.initialCluster().automatic();
         this.needsHttps = config.peers().verifiesCertificates();
-        this.maxLearners = config.maxLearners();
+        this.maxLearners = config.membership().maxLearners();
     }
 
     /** Starts accepting requests to join, which block the worker. */

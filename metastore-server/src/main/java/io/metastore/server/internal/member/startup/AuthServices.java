@@ -40,7 +40,7 @@ record AuthServices(
         Access access = new Access(
                 state.auth(),
                 tokens,
-                config.front().tls().clientCertAuth() ? Access::certifiedName : connection -> null,
+                config.clients().tls().clientCertAuth() ? Access::certifiedName : connection -> null,
                 () -> reads.thenCompose(ReadBarrier::drainLog));
         AuditLog audit = null;
         if (config.audit().isPresent()) {

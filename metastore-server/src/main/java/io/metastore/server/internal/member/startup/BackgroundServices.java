@@ -127,14 +127,14 @@ record BackgroundServices(
                 threads.blocking(),
                 new Membership.Settings(
                         replica.memberId(),
-                        config.maxLearners(),
-                        config.strictReconfigCheck(),
+                        config.membership().maxLearners(),
+                        config.membership().strictReconfigCheck(),
                         config.requestTimeout(),
                         config.heartbeatInterval(),
                         InstantSource.system(),
                         seat.displacedFrom()));
         replica.applier().membershipOrder().checkWith(membership.rule());
-        if (config.promoteWhenReady()) {
+        if (config.membership().promoteWhenReady()) {
             SelfPromotion promotion = new SelfPromotion(replica.memberId(), state.members(), membership::promote);
             threads.repeat(SelfPromotion.INTERVAL, promotion::tick);
         }

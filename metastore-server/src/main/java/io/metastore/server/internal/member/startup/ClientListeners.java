@@ -20,7 +20,7 @@ record ClientListeners(
         @Nullable ServerTls tls) {
 
     static ClientListeners reserve(ServerConfig config, Closer closer) throws IOException {
-        List<Listener> all = config.front().listeners();
+        List<Listener> all = config.clients().listeners();
         List<Listener> metrics =
                 all.stream().filter(ClientListeners::isForMetrics).toList();
         List<Listener> clients =
@@ -29,7 +29,7 @@ record ClientListeners(
                 closer.register(AddressReservation.of(clients, config.reusePort())),
                 closer.register(AddressReservation.of(metrics, config.reusePort())),
                 all.stream().anyMatch(Listener::tls)
-                        ? ServerTls.load(config.front().tls(), Runnable::run)
+                        ? ServerTls.load(config.clients().tls(), Runnable::run)
                         : null);
     }
 

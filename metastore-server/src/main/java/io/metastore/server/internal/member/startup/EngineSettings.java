@@ -2,7 +2,7 @@ package io.metastore.server.internal.member.startup;
 
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig;
-import io.metastore.server.config.StorageTuning;
+import io.metastore.server.config.StorageConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.storage.engine.EngineConfig;
@@ -26,30 +26,30 @@ final class EngineSettings {
     static EngineConfig of(ServerConfig config, long shareBytes) throws StartException {
         requireMebibyte(Flag.STORAGE_CACHE_BYTES, shareBytes);
         EngineConfig defaults = EngineConfig.ofNativeBytes(shareBytes);
-        StorageTuning tuning = config.storageTuning();
+        StorageConfig storage = config.storage();
         long writeBuffers = defaults.writeBufferBytes();
-        if (config.storageCacheBytes() == 0) {
+        if (storage.cacheBytes() == 0) {
             // Unlike the cache, write buffers fill up however little data there is.
             writeBuffers = Math.min(writeBuffers, Math.max(MODEST_WRITE_BUFFER_BYTES, shareBytes / 16));
         }
-        if (tuning.writeBufferBytes() > 0) {
-            writeBuffers = tuning.writeBufferBytes();
+        if (storage.writeBufferBytes() > 0) {
+            writeBuffers = storage.writeBufferBytes();
             requireMebibyte(Flag.STORAGE_WRITE_BUFFER_BYTES, writeBuffers);
             // Leave a quarter for the block cache: every write needs cached index and filter blocks.
             requireAtMost(Flag.STORAGE_WRITE_BUFFER_BYTES, writeBuffers, shareBytes / 4 * 3, shareBytes);
         }
         long maxJobs = defaults.backgroundJobs() + shareBytes / SHARE_PER_EXTRA_JOB;
-        requireAtMost(Flag.STORAGE_BACKGROUND_JOBS, tuning.backgroundJobs(), maxJobs, shareBytes);
+        requireAtMost(Flag.STORAGE_BACKGROUND_JOBS, storage.backgroundJobs(), maxJobs, shareBytes);
         long jobsForCores = Math.min(MAX_DEFAULT_JOBS, MemoryBudget.of(config).cores() / CORES_PER_JOB);
-        int jobs = tuning.backgroundJobs() > 0
-                ? tuning.backgroundJobs()
+        int jobs = storage.backgroundJobs() > 0
+                ? storage.backgroundJobs()
                 : (int) Math.max(defaults.backgroundJobs(), Math.min(maxJobs, Math.max(MIN_JOBS, jobsForCores)));
         return new EngineConfig(
                 shareBytes,
                 writeBuffers,
                 defaults.blobBytes(),
                 jobs,
-                tuning.compactionBytesPerSecond(),
+                storage.compactionBytesPerSecond(),
                 config.monitoring().extensiveMetrics());
     }
 

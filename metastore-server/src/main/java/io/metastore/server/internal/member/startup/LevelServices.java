@@ -83,7 +83,7 @@ final class LevelServices {
         MemoryBudget budget = MemoryBudget.of(config);
         return Capacity.newBuilder()
                 .setHeapBytes(budget.heapBytes())
-                .setDataBytes(config.storageEngine() == ServerConfig.StorageEngine.MEMORY ? budget.engineBytes() : 0)
+                .setDataBytes(config.storage().engine() == ServerConfig.StorageEngine.MEMORY ? budget.engineBytes() : 0)
                 .setRequestBytes(Math.min(budget.maxRequestBytes(), PeerPort.maxReplicatedBytes(config)))
                 .setAuthBytes(new MemoryAccount(budget.clientBytes())
                         .share(MemoryUse.USERS_AND_ROLES)

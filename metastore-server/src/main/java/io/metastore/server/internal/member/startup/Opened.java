@@ -70,7 +70,7 @@ record Opened(
 
     private static KvEngine openEngine(ServerConfig config, MemoryBudget memory, DataDirectory data)
             throws IOException, StartException {
-        if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
+        if (config.storage().engine() == ServerConfig.StorageEngine.MEMORY) {
             return MemoryEngineSwitch.open(data, memory.engineBytes());
         }
 

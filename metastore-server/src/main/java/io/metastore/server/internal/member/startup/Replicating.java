@@ -68,7 +68,7 @@ record Replicating(Identified identified, Replica replica) {
         if (config.corruptionChecks().atStart()) {
             InitialCheck.run(memberId, state, identified.hashes());
         }
-        Quota quota = state.quota(config.quotaBytes())
+        Quota quota = state.quota(config.storage().quotaBytes())
                 .within(opened.engine(), context.memory().engineBytes());
         OwnProposals own = new OwnProposals(memberId, context.memory().proposalBytes());
         Applier applier = createApplier(opened, memberId, own);
@@ -130,7 +130,7 @@ record Replicating(Identified identified, Replica replica) {
             List<Command> timeline = identified.timeline().forcingCommands();
             ForcedCluster.force(raftConfig, data, cluster.seat(), applier, timeline);
         }
-        data.marks().noteForce(config.forceNewCluster());
+        data.marks().noteForce(config.membership().forceNewCluster());
         return raftConfig;
     }
 
@@ -151,7 +151,7 @@ record Replicating(Identified identified, Replica replica) {
                 .withSnapshotEvery(config.snapshotEntries(), RAFT_SNAPSHOT_BYTES)
                 .withSnapshotBytesPerSecond(config.snapshotTransferBytes())
                 .withMaxInFlightBytes(context.memory().proposalBytes())
-                .withFsync(config.fsync());
+                .withFsync(config.storage().fsync());
     }
 
     private static ContinuousBackup startBackup(Identified identified, Applier applier) throws IOException {

@@ -34,7 +34,7 @@ public final class RunningMember implements AutoCloseable {
 
     /** Returns when the member serves clients. Fails if it is closed while it waits for its peers. */
     public static RunningMember start(ServerConfig config, HostHooks host) throws StartException {
-        DependencyCheck.run(config.storageEngine());
+        DependencyCheck.run(config.storage().engine());
         if (!Readmission.isPossible(config)) {
             return startOnce(config, host);
         }

@@ -148,7 +148,7 @@ public final class Commands {
                     options.file().get());
         }
         options.warnings().forEach(log::warn);
-        if (!config.fsync()) {
+        if (!config.storage().fsync()) {
             log.warn("unsafe: --unsafe-no-fsync loses acknowledged writes in a power cut");
         }
         MemoryBudget memory = MemoryBudget.of(config);

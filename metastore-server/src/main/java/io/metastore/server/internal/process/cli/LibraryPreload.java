@@ -19,7 +19,7 @@ final class LibraryPreload {
 
     /** Netty queries the JDK's TLS provider even if it uses BoringSSL. Logs nothing. */
     static void startTls(ServerConfig config) {
-        if (config.front().listeners().stream().anyMatch(Listener::tls)) {
+        if (config.clients().listeners().stream().anyMatch(Listener::tls)) {
             start("preload-tls", () -> {
                 CertificateFactory.getInstance("X.509");
                 SSLContext context = SSLContext.getInstance("TLS");

@@ -159,7 +159,6 @@ public record BootstrapFlags(
     /** Begins this server's report with the facts that come from the flags. */
     public MembersResponse.Builder describe(long memberId, List<URI> urls) {
         return MembersResponse.newBuilder()
-                .setAppliedIndex(0) // release 7962b72e takes a response without it for that of an older build
                 .setAutomatic(automatic)
                 .addAllInitialMembers(MemberReport.encode(initial))
                 .setResponder(new Member(memberId, self.name(), Bootstrap.texts(urls), List.of(), false).toProto());

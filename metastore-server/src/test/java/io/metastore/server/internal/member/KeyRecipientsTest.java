@@ -31,9 +31,6 @@ class KeyRecipientsTest {
 
         assertJoins(CALLER, poll(Map.of(CALLER, leader(List.of(UNLISTED)))));
         assertThat(machine.describe(0).noData()).isFalse();
-        assertThat(machine.describe(0).message().hasAppliedIndex())
-                .as("which release 7962b72e needs")
-                .isTrue();
     }
 
     @Test

@@ -31,8 +31,6 @@ record Frame(byte type, long id, String method, byte[] body) {
 
     /** The dialer's first frame, with its {@link PeerHeaders}. The listener accepts with an empty one. */
     static final byte HELLO = 1;
-    /** A bit in the ID of every HELLO. Without it, release 7962b72e would use no header checksums. */
-    static final long CHECKED_HEADERS = 1;
 
     /** A bit in the ID of the listener's HELLO: it takes part in the {@link KeyExchange}. A dialer requires it. */
     static final long CHECKS_KEY = 2;

@@ -110,7 +110,7 @@ final class FramedInbound extends ChannelInboundHandlerAdapter implements Inboun
     @Override
     public void accept() {
         handshakeTimeout.cancel(false);
-        send(Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS | Frame.CHECKS_KEY, Frame.EMPTY));
+        send(Frame.of(Frame.HELLO, Frame.CHECKS_KEY, Frame.EMPTY));
         writer.checkHeaders();
     }
 

@@ -21,7 +21,7 @@ public class Handshake {
     static final String CLUSTER_MISMATCH = "cluster ID mismatch";
 
     private static final String RUNS_OLD_BUILD =
-            "runs a build older than 7962b72e; stop all members, upgrade them, and start them again";
+            "runs a build older than e43afdd2; stop all members, upgrade them, and start them again";
 
     /** For a listener that does not check the cluster key, with or without TLS. */
     static final Status OLD_BUILD = Status.FAILED_PRECONDITION.withDescription("the peer " + RUNS_OLD_BUILD);

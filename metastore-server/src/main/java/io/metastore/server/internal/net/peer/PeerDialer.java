@@ -77,7 +77,7 @@ public final class PeerDialer {
 
     /** The bits for the ID of a connection's first frame. */
     long features() {
-        return Frame.CHECKED_HEADERS | (secret == null ? 0 : Frame.HAS_SECRET);
+        return secret == null ? 0 : Frame.HAS_SECRET;
     }
 
     /** Connects to the first of the host's addresses that accepts. One of the callbacks runs, on the event loop. */

@@ -255,14 +255,14 @@ class PeerConnectionsTest {
         Socket socket = server.accept();
         socket.getOutputStream().write(Ints.toByteArray(Preface.ACCEPT));
         socket.getOutputStream()
-                .write(Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS, Frame.EMPTY).head(false));
+                .write(Frame.of(Frame.HELLO, 0, Frame.EMPTY).head(false));
         return socket;
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "\nmetastore-history=committed,a,1,0,0\nmetastore-applied-index=5"})
     void refusesAnOlderBuildAndNamesTheStep(String headers, @TempDir Path directory) throws Exception {
-        String step = "older than 7962b72e; stop all members, upgrade them, and start them again";
+        String step = "older than e43afdd2; stop all members, upgrade them, and start them again";
         Path log = directory.resolve("log");
         LogSetup.apply(new LogConfig("info", LogConfig.Format.JSON, List.of(log.toString()), Optional.empty()));
         try {
@@ -328,7 +328,7 @@ class PeerConnectionsTest {
     private Frame greet(String moreHeaders) throws IOException {
         String headers = "metastore-cluster-id=1\nmetastore-from=1\nmetastore-to=2\nmetastore-from-urls="
                 + urlOf(FreePorts.next()) + moreHeaders;
-        Frame hello = Frame.of(Frame.HELLO, Frame.CHECKED_HEADERS, headers.getBytes(US_ASCII));
+        Frame hello = Frame.of(Frame.HELLO, 0, headers.getBytes(US_ASCII));
         try (Socket socket = new Socket("127.0.0.1", calleePort)) {
             socket.getOutputStream().write(Preface.OFFER);
             socket.getOutputStream().write(hello.head(false));

@@ -64,7 +64,12 @@ public record ServerConfig(
      *
      * @param joinExisting whether {@code --initial-cluster-state} is {@code existing}
      */
-    public record MembershipConfig(boolean joinExisting, boolean forceNewCluster, boolean strictReconfigCheck, int maxLearners, boolean promoteWhenReady) {}
+    public record MembershipConfig(
+            boolean joinExisting,
+            boolean forceNewCluster,
+            boolean strictReconfigCheck,
+            int maxLearners,
+            boolean promoteWhenReady) {}
 
     /** The quota when the flag is 0 (etcd: server/storage/quota.go, DefaultQuotaBytes). */
     public static final long DEFAULT_QUOTA_BYTES = 2L << 30;
@@ -150,11 +155,12 @@ public record ServerConfig(
                 advertisePeer,
                 new InitialCluster(cluster.peerUrlsByName(), token, automatic, membershipChecks),
                 discovery,
-new MembershipConfig(state.equals("existing"),
-                typed.bool(Flag.FORCE_NEW_CLUSTER),
-                typed.bool(Flag.STRICT_RECONFIG_CHECK),
-                (int) typed.between(Flag.MAX_LEARNERS, 0, 1024),
-                options.isSet(Flag.PROMOTE_WHEN_READY) ? typed.bool(Flag.PROMOTE_WHEN_READY) : automatic),
+                new MembershipConfig(
+                        state.equals("existing"),
+                        typed.bool(Flag.FORCE_NEW_CLUSTER),
+                        typed.bool(Flag.STRICT_RECONFIG_CHECK),
+                        (int) typed.between(Flag.MAX_LEARNERS, 0, 1024),
+                        options.isSet(Flag.PROMOTE_WHEN_READY) ? typed.bool(Flag.PROMOTE_WHEN_READY) : automatic),
                 typed.between(Flag.SNAPSHOT_TRANSFER_MEGABYTES, 0, 1 << 20) << 20,
                 heartbeat,
                 election,

@@ -136,7 +136,8 @@ class ServerConfigTest {
     @ParameterizedTest
     @CsvSource({"8_000_000_000, 8000000000", "0x1F, 31", "-0b11, -3", "0o17, 15", "010, 8", "+7, 7", "0, 2147483648"})
     void acceptsGoNumberSyntax(String number, long expected) throws Exception {
-        assertThat(config("--quota-backend-bytes=" + number).storage().quotaBytes()).isEqualTo(expected);
+        assertThat(config("--quota-backend-bytes=" + number).storage().quotaBytes())
+                .isEqualTo(expected);
         assertThat(config(Map.of("ETCD_QUOTA_BACKEND_BYTES", number)).storage().quotaBytes())
                 .isEqualTo(expected);
     }
@@ -202,7 +203,8 @@ class ServerConfigTest {
     void booleanFlagWithoutAValueIsTrue() throws Exception {
         assertThat(config("--unsafe-no-fsync").storage().fsync()).isFalse();
         assertThat(config("--unsafe-no-fsync=false").storage().fsync()).isTrue();
-        assertThat(config("--unsafe-no-fsync", "--name=default").storage().fsync()).isFalse();
+        assertThat(config("--unsafe-no-fsync", "--name=default").storage().fsync())
+                .isFalse();
     }
 
     @Test

@@ -41,8 +41,9 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
             long heap = Math.min(process.heapBytes, total - total / 4);
             return new MemoryBudget(heap - heap / 3, direct, heap / 3);
         }
-        long engine =
-                config.storage().cacheBytes() > 0 ? config.storage().cacheBytes() : Math.min(process.engineBytes, total / 4);
+        long engine = config.storage().cacheBytes() > 0
+                ? config.storage().cacheBytes()
+                : Math.min(process.engineBytes, total / 4);
         return new MemoryBudget(Math.min(process.heapBytes, total / 2), direct, engine);
     }
 

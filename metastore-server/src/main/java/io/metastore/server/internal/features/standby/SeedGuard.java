@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.standby;
 
-import io.metastore.server.internal.features.standby.following.Seed;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -11,6 +10,7 @@ import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.standby.StandbyGrpc;
+import io.metastore.server.internal.features.standby.following.Seed;
 import io.metastore.storage.state.StateMachine;
 import java.util.Set;
 

@@ -79,7 +79,9 @@ public final class BootstrapDriver implements AutoCloseable {
         this.machine = new BootstrapMachine(flags, disk);
         this.emptyInitialMember = flags.isInitialMember() && disk.identity() == null && !disk.used();
         BootstrapStep opened = machine.open();
-        boolean founds = emptyInitialMember && opened instanceof Resume && !config.membership().joinExisting();
+        boolean founds = emptyInitialMember
+                && opened instanceof Resume
+                && !config.membership().joinExisting();
         this.first = founds && checksBackup() ? machine.waitToFound() : opened;
     }
 

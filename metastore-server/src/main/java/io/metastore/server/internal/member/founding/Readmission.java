@@ -31,7 +31,8 @@ public final class Readmission {
 
     /** Whether the flags would make an empty directory join a running cluster. */
     public static boolean isPossible(ServerConfig config) {
-        return (config.membership().joinExisting() || config.initialCluster().automatic()) && !config.membership().forceNewCluster();
+        return (config.membership().joinExisting() || config.initialCluster().automatic())
+                && !config.membership().forceNewCluster();
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.metastore.server.internal.member.startup;
 
-import io.metastore.server.internal.features.standby.following.Seed;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -20,6 +19,7 @@ import io.metastore.server.internal.features.standby.SeedGuard;
 import io.metastore.server.internal.features.standby.Standby;
 import io.metastore.server.internal.features.standby.StandbyService;
 import io.metastore.server.internal.features.standby.Unfencer;
+import io.metastore.server.internal.features.standby.following.Seed;
 import io.metastore.server.internal.member.metrics.MemberMetrics;
 import io.metastore.server.internal.member.metrics.MemoryMetrics;
 import io.metastore.server.internal.net.admission.Admission;

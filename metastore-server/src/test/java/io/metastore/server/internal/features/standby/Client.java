@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.standby;
 
-import io.metastore.server.internal.features.standby.source.Source;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -41,6 +40,7 @@ import io.metastore.internal.remote.Invoker;
 import io.metastore.internal.remote.Login;
 import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.server.internal.features.standby.command.StandbyCommand;
+import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.process.Eventually;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;

@@ -1,5 +1,13 @@
 package io.metastore.server.internal.features.standby;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.api.log.StandbyStep;
+import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.standby.PreviousState;
 import io.metastore.server.internal.features.standby.following.Continuity;
 import io.metastore.server.internal.features.standby.following.Lag;
 import io.metastore.server.internal.features.standby.following.LeaseSync;
@@ -10,14 +18,6 @@ import io.metastore.server.internal.features.standby.following.Seed;
 import io.metastore.server.internal.features.standby.following.StepLog;
 import io.metastore.server.internal.features.standby.source.Scope;
 import io.metastore.server.internal.features.standby.source.StandbyException;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import io.metastore.api.log.StandbyStep;
-import io.metastore.api.rpc.CompactionRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
-import io.metastore.api.rpc.LeaseGrantRequest;
-import io.metastore.api.standby.PreviousState;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.backup.Restore;

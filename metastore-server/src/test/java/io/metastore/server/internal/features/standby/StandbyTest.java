@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.standby;
 
-import io.metastore.server.internal.features.standby.source.Source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,6 +28,7 @@ import io.metastore.api.standby.StandbyStatusResponse.State;
 import io.metastore.server.MemberControl;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
+import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.FreePorts;

@@ -254,8 +254,7 @@ class PeerConnectionsTest {
     private static Socket acceptWithoutKey(ServerSocket server) throws IOException {
         Socket socket = server.accept();
         socket.getOutputStream().write(Ints.toByteArray(Preface.ACCEPT));
-        socket.getOutputStream()
-                .write(Frame.of(Frame.HELLO, 0, Frame.EMPTY).head(false));
+        socket.getOutputStream().write(Frame.of(Frame.HELLO, 0, Frame.EMPTY).head(false));
         return socket;
     }
 

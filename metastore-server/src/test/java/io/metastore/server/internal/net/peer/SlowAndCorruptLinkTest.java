@@ -75,10 +75,7 @@ class SlowAndCorruptLinkTest {
 
     private static FrameReader negotiated() throws ProtocolException {
         FrameReader reader = new FrameReader();
-        reader.read(
-                Unpooled.wrappedBuffer(Frame.of(Frame.HELLO, 0, Frame.EMPTY)
-                        .head(false)),
-                0);
+        reader.read(Unpooled.wrappedBuffer(Frame.of(Frame.HELLO, 0, Frame.EMPTY).head(false)), 0);
         return reader;
     }
 }

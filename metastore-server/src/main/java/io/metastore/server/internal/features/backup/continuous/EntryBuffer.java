@@ -40,7 +40,8 @@ public final class EntryBuffer implements EntryListener {
     private @Nullable String endReason = "not started";
 
     /** @param endReason why no entries follow these, if so */
-    public record Taken(List<AppliedEntry> entries, @Nullable String endReason) {}
+    public record Taken(
+            List<AppliedEntry> entries, @Nullable String endReason) {}
 
     public EntryBuffer(StateMachine state, InstantSource clock, long maxBytes) {
         this.state = state;

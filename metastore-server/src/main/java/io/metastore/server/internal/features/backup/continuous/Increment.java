@@ -46,11 +46,11 @@ public final class Increment {
 
     private record Footer(int bodyCrc, long clusterId, Position start, Position end, InSync inSync) {}
 
-    interface SpaceCheck {
+    public interface SpaceCheck {
         void require(long bytes) throws IOException;
     }
 
-    interface Visitor {
+    public interface Visitor {
         /** Returns whether to continue. */
         boolean visit(AppliedEntry entry) throws IOException;
     }

@@ -51,7 +51,8 @@ public final class MemberDirectory {
     private final Overwrites overwrites = new Overwrites();
 
     /** Does not access the storage. */
-    public MemberDirectory(BackupStorage storage, String memberName, long initialId, Path memberData, SpaceGuard memberDisks)
+    public MemberDirectory(
+            BackupStorage storage, String memberName, long initialId, Path memberData, SpaceGuard memberDisks)
             throws IOException {
         this.storage = storage;
         this.root = storage.root();

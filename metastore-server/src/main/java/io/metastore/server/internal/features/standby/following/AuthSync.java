@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Source;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.log.SourceAuth;
@@ -15,6 +14,7 @@ import io.metastore.api.rpc.AuthUserListRequest;
 import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.Permission;
 import io.metastore.internal.remote.CallException;
+import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.backup.EtcdSnapshotReader;

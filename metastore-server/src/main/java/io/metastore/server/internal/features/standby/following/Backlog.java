@@ -1,8 +1,8 @@
 package io.metastore.server.internal.features.standby.following;
 
+import io.metastore.api.log.SourceRecord;
 import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.internal.features.standby.source.SourceInfo;
-import io.metastore.api.log.SourceRecord;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.state.StateMachine;
 

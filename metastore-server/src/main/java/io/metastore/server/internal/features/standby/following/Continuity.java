@@ -1,12 +1,12 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Scope;
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import com.google.protobuf.ByteString;
 import io.metastore.api.log.SourceRecord;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.internal.features.standby.source.Scope;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.mvcc.CompactionMarks;

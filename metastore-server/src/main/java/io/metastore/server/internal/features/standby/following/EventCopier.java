@@ -1,9 +1,9 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.api.rpc.Event;
 import io.metastore.api.rpc.KeyValue;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import java.io.IOException;
 
 /** Turns the source's watch events after the local revision into records. Each instance runs once. */

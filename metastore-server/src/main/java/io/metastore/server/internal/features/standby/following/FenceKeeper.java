@@ -1,9 +1,5 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Fence;
-import io.metastore.server.internal.features.standby.source.Scope;
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.SourceInfo;
 import io.metastore.api.log.SourceRecord;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.rpc.KVGrpc;
@@ -11,6 +7,10 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.api.standby.StandbyStatusResponse.State;
+import io.metastore.server.internal.features.standby.source.Fence;
+import io.metastore.server.internal.features.standby.source.Scope;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.SourceInfo;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangeQuery;

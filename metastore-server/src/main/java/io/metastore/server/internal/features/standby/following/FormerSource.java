@@ -1,17 +1,17 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Scope;
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.SourceAddresses;
-import io.metastore.server.internal.features.standby.source.SourceInfo;
-import io.metastore.server.internal.features.standby.source.SourceProbe;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.ResponseHeader;
+import io.metastore.server.internal.features.standby.source.Scope;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.SourceAddresses;
+import io.metastore.server.internal.features.standby.source.SourceInfo;
+import io.metastore.server.internal.features.standby.source.SourceProbe;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;

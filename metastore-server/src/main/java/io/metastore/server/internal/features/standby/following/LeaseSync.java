@@ -1,7 +1,5 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import com.google.common.collect.Lists;
 import io.metastore.api.log.SourceLeases;
 import io.metastore.api.log.StandbyStep;
@@ -13,6 +11,8 @@ import io.metastore.api.rpc.LeaseStatus;
 import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LeaseTimeToLiveResponse;
 import io.metastore.api.rpc.ResponseHeader;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;

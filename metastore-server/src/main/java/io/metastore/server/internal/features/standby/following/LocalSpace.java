@@ -1,12 +1,12 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.server.internal.base.memory.HeapSpaceGuard;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.AlarmStore;

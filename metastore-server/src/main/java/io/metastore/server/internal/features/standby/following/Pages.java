@@ -1,6 +1,5 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Source;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -16,6 +15,7 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.internal.remote.CallException;
+import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.internal.net.peer.PeerMethod.Codec;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;

@@ -1,10 +1,10 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Scope;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.api.standby.PreviousState;
 import io.metastore.server.internal.features.backup.continuous.SnapshotCopy;
 import io.metastore.server.internal.features.backup.store.Location;
+import io.metastore.server.internal.features.standby.source.Scope;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.storage.internal.Fsync;
 import io.metastore.storage.internal.OwnerOnly;
 import io.metastore.storage.state.StateMachine;

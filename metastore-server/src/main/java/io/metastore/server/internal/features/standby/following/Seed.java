@@ -1,11 +1,11 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Scope;
 import io.metastore.api.log.FinishSeed;
 import io.metastore.api.log.SourceRecord;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.server.internal.features.backup.Progress;
+import io.metastore.server.internal.features.standby.source.Scope;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.MvccStore;

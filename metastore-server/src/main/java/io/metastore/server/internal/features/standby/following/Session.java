@@ -1,15 +1,14 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.Standby;
+import com.google.common.collect.Comparators;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.api.log.StandbyStep;
+import io.metastore.internal.remote.CallException;
 import io.metastore.server.internal.features.standby.source.Fence;
 import io.metastore.server.internal.features.standby.source.Scope;
 import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.internal.features.standby.source.SourceInfo;
 import io.metastore.server.internal.features.standby.source.StandbyException;
-import com.google.common.collect.Comparators;
-import com.google.common.util.concurrent.Uninterruptibles;
-import io.metastore.api.log.StandbyStep;
-import io.metastore.internal.remote.CallException;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;

@@ -1,10 +1,5 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.Standby;
-import io.metastore.server.internal.features.standby.source.Scope;
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.SourceProbe;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.StatusRuntimeException;
@@ -17,6 +12,11 @@ import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CallTimer;
 import io.metastore.raft.Leadership;
 import io.metastore.server.config.StandbyConfig;
+import io.metastore.server.internal.features.standby.Standby;
+import io.metastore.server.internal.features.standby.source.Scope;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.SourceProbe;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.server.internal.net.peer.PeerMethod;
 import io.metastore.server.internal.net.peer.PeerMethod.Body;
 import io.metastore.server.internal.net.peer.PeerMethod.Codec;

@@ -1,8 +1,5 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Scope;
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
@@ -14,6 +11,9 @@ import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.internal.remote.CallException;
+import io.metastore.server.internal.features.standby.source.Scope;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.server.internal.services.grpc.wire.RawBytes;
 import java.io.IOException;
 import java.time.Duration;

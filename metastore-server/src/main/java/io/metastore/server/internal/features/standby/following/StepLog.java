@@ -1,9 +1,9 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Scope;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
+import io.metastore.server.internal.features.standby.source.Scope;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.security.SecureRandom;

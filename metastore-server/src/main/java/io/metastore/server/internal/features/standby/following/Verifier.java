@@ -1,11 +1,11 @@
 package io.metastore.server.internal.features.standby.following;
 
-import io.metastore.server.internal.features.standby.source.Source;
-import io.metastore.server.internal.features.standby.source.SourceInfo;
-import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.HashKVResponse;
+import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.features.standby.source.SourceInfo;
+import io.metastore.server.internal.features.standby.source.StandbyException;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RevisionGaps;

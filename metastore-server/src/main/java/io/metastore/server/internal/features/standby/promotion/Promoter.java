@@ -1,5 +1,10 @@
 package io.metastore.server.internal.features.standby.promotion;
 
+import com.google.common.collect.Iterables;
+import io.metastore.api.log.StandbyState;
+import io.metastore.api.log.StandbyStep;
+import io.metastore.api.standby.PromoteRequest;
+import io.metastore.api.standby.PromoteResponse;
 import io.metastore.server.internal.features.standby.following.FenceKeeper;
 import io.metastore.server.internal.features.standby.following.Lag;
 import io.metastore.server.internal.features.standby.following.SessionLoop;
@@ -8,11 +13,6 @@ import io.metastore.server.internal.features.standby.source.Scope;
 import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.internal.features.standby.source.SourceProbe;
 import io.metastore.server.internal.features.standby.source.StandbyException;
-import com.google.common.collect.Iterables;
-import io.metastore.api.log.StandbyState;
-import io.metastore.api.log.StandbyStep;
-import io.metastore.api.standby.PromoteRequest;
-import io.metastore.api.standby.PromoteResponse;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;

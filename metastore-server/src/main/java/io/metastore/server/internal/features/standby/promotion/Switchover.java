@@ -1,5 +1,11 @@
 package io.metastore.server.internal.features.standby.promotion;
 
+import com.google.common.collect.Comparators;
+import io.metastore.api.log.PlannedPromotion;
+import io.metastore.api.log.StandbyStep;
+import io.metastore.api.standby.PromoteResponse;
+import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.internal.remote.CallException;
 import io.metastore.server.internal.features.standby.following.Session;
 import io.metastore.server.internal.features.standby.following.SessionLoop;
 import io.metastore.server.internal.features.standby.following.Verifier;
@@ -8,12 +14,6 @@ import io.metastore.server.internal.features.standby.source.Scope;
 import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.internal.features.standby.source.SourceInfo;
 import io.metastore.server.internal.features.standby.source.StandbyException;
-import com.google.common.collect.Comparators;
-import io.metastore.api.log.PlannedPromotion;
-import io.metastore.api.log.StandbyStep;
-import io.metastore.api.standby.PromoteResponse;
-import io.metastore.api.standby.StandbyStatusResponse;
-import io.metastore.internal.remote.CallException;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.state.Command;

@@ -241,7 +241,8 @@ public final class Source implements AutoCloseable {
         return invoker;
     }
 
-    public <Q, R> ClientCall<Q, R> open(MethodDescriptor<Q, R> method, CallOptions options, ClientCall.Listener<R> listener) {
+    public <Q, R> ClientCall<Q, R> open(
+            MethodDescriptor<Q, R> method, CallOptions options, ClientCall.Listener<R> listener) {
         Metadata headers = Headers.of(scope.await(invoker.token()), true);
         ClientCall<Q, R> call = invoker.router().route().channel().newCall(method, options);
         call.start(listener, headers);

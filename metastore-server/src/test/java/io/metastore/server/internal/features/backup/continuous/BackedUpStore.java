@@ -1,7 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import io.metastore.server.internal.features.backup.continuous.write.ContinuousBackup;
-import io.metastore.server.internal.features.backup.continuous.write.Upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -11,6 +9,8 @@ import io.metastore.server.config.BackupConfig;
 import io.metastore.server.internal.base.data.SpaceGuard;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.features.backup.Origin;
+import io.metastore.server.internal.features.backup.continuous.write.ContinuousBackup;
+import io.metastore.server.internal.features.backup.continuous.write.Upkeep;
 import io.metastore.server.internal.features.backup.store.BackupStorage;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.replication.LogReader;

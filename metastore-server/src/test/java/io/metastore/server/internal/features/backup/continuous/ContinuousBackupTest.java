@@ -1,10 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import io.metastore.server.internal.features.backup.continuous.restore.Ancestry;
-import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
-import io.metastore.server.internal.features.backup.continuous.restore.BackupReader;
-import io.metastore.server.internal.features.backup.continuous.restore.Export;
-import io.metastore.server.internal.features.backup.continuous.restore.Target;
 import static io.metastore.server.internal.features.backup.continuous.BackedUpStore.path;
 import static io.metastore.server.internal.features.backup.continuous.BackedUpStore.put;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,6 +14,11 @@ import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.server.internal.base.data.SpaceGuard;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.features.backup.Progress;
+import io.metastore.server.internal.features.backup.continuous.restore.Ancestry;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
+import io.metastore.server.internal.features.backup.continuous.restore.BackupReader;
+import io.metastore.server.internal.features.backup.continuous.restore.Export;
+import io.metastore.server.internal.features.backup.continuous.restore.Target;
 import io.metastore.server.internal.features.backup.store.BackupStorage;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Marker;

@@ -1,7 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous;
 
-import io.metastore.server.internal.features.backup.continuous.restore.Ancestry;
-import io.metastore.server.internal.features.backup.continuous.restore.Catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +7,8 @@ import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.internal.base.data.SpaceGuard;
 import io.metastore.server.internal.features.backup.Progress;
+import io.metastore.server.internal.features.backup.continuous.restore.Ancestry;
+import io.metastore.server.internal.features.backup.continuous.restore.Catalog;
 import io.metastore.server.internal.features.backup.s3.FakeS3;
 import io.metastore.server.internal.features.backup.s3.IsolatedSdk;
 import io.metastore.server.internal.features.backup.store.BackupStorage;

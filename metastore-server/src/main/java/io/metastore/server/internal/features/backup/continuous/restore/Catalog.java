@@ -1,12 +1,12 @@
 package io.metastore.server.internal.features.backup.continuous.restore;
 
+import io.metastore.server.internal.base.data.DataFiles;
+import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.continuous.Chain;
 import io.metastore.server.internal.features.backup.continuous.Increment;
 import io.metastore.server.internal.features.backup.continuous.Lineage;
 import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
 import io.metastore.server.internal.features.backup.continuous.Timeline;
-import io.metastore.server.internal.base.data.DataFiles;
-import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;

@@ -1,9 +1,9 @@
 package io.metastore.server.internal.features.backup.continuous.restore;
 
+import io.metastore.server.internal.features.backup.Sizes;
 import io.metastore.server.internal.features.backup.continuous.InSync;
 import io.metastore.server.internal.features.backup.continuous.Span;
 import io.metastore.server.internal.features.backup.continuous.Timeline;
-import io.metastore.server.internal.features.backup.Sizes;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;

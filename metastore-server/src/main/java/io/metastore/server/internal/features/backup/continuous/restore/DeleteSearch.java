@@ -1,9 +1,9 @@
 package io.metastore.server.internal.features.backup.continuous.restore;
 
-import io.metastore.server.internal.features.backup.continuous.Position;
-import io.metastore.server.internal.features.backup.continuous.Span;
 import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.ScratchEngine;
+import io.metastore.server.internal.features.backup.continuous.Position;
+import io.metastore.server.internal.features.backup.continuous.Span;
 import io.metastore.storage.mvcc.Key;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

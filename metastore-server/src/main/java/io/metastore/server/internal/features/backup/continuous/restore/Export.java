@@ -1,8 +1,8 @@
 package io.metastore.server.internal.features.backup.continuous.restore;
 
-import io.metastore.server.internal.features.backup.continuous.SnapshotCopy;
 import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.ScratchEngine;
+import io.metastore.server.internal.features.backup.continuous.SnapshotCopy;
 import io.metastore.server.internal.features.backup.store.Location;
 import java.io.IOException;
 import java.nio.file.Path;

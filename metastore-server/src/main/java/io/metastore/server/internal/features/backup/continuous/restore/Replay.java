@@ -1,11 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous.restore;
 
-import io.metastore.server.internal.features.backup.continuous.AppliedEntry;
-import io.metastore.server.internal.features.backup.continuous.FullSnapshot;
-import io.metastore.server.internal.features.backup.continuous.Increment;
-import io.metastore.server.internal.features.backup.continuous.Position;
-import io.metastore.server.internal.features.backup.continuous.ReadAhead;
-import io.metastore.server.internal.features.backup.continuous.Span;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.log.SourceRecord;
 import io.metastore.api.log.SourceRecords;
@@ -17,6 +11,12 @@ import io.metastore.server.internal.features.backup.OfflineBudget;
 import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.ScratchEngine;
 import io.metastore.server.internal.features.backup.SnapshotChecksum;
+import io.metastore.server.internal.features.backup.continuous.AppliedEntry;
+import io.metastore.server.internal.features.backup.continuous.FullSnapshot;
+import io.metastore.server.internal.features.backup.continuous.Increment;
+import io.metastore.server.internal.features.backup.continuous.Position;
+import io.metastore.server.internal.features.backup.continuous.ReadAhead;
+import io.metastore.server.internal.features.backup.continuous.Span;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.Restore;
 import io.metastore.storage.bolt.BoltFile;

@@ -1,7 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous.write;
 
-import io.metastore.server.internal.features.backup.continuous.EntryBuffer;
-import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.config.BackupConfig;
@@ -9,6 +7,8 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.base.data.SpaceGuard;
 import io.metastore.server.internal.base.memory.MemoryBudget;
 import io.metastore.server.internal.base.metrics.Metrics;
+import io.metastore.server.internal.features.backup.continuous.EntryBuffer;
+import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
 import io.metastore.server.internal.features.backup.store.Activity;
 import io.metastore.server.internal.features.backup.store.BackupStorage;
 import io.metastore.server.internal.replication.EntryListener;

@@ -1,11 +1,11 @@
 package io.metastore.server.internal.features.backup.continuous.write;
 
-import io.metastore.server.internal.features.backup.continuous.Chain;
-import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.internal.features.backup.Origin;
+import io.metastore.server.internal.features.backup.continuous.Chain;
+import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
 import io.metastore.server.internal.features.backup.store.BackupStorage;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;

@@ -1,12 +1,12 @@
 package io.metastore.server.internal.features.backup.continuous.write;
 
+import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.internal.features.backup.continuous.AppliedEntry;
 import io.metastore.server.internal.features.backup.continuous.EntryBuffer;
 import io.metastore.server.internal.features.backup.continuous.InSync;
 import io.metastore.server.internal.features.backup.continuous.Lineage;
 import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
 import io.metastore.server.internal.features.backup.continuous.Position;
-import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.internal.features.backup.store.Activity;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -9,7 +9,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** The backup {@link Chain} that a member is writing. One thread adds increments and another adds snapshots. */
-final class OpenChain {
+public final class OpenChain {
     private final Location directory;
     private final Position start;
     private final Lineage lineage;

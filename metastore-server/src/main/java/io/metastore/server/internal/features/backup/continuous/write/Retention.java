@@ -1,5 +1,6 @@
 package io.metastore.server.internal.features.backup.continuous.write;
 
+import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.continuous.Chain;
 import io.metastore.server.internal.features.backup.continuous.FullSnapshot;
 import io.metastore.server.internal.features.backup.continuous.Increment;
@@ -7,7 +8,6 @@ import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
 import io.metastore.server.internal.features.backup.continuous.Overwrites;
 import io.metastore.server.internal.features.backup.continuous.Span;
 import io.metastore.server.internal.features.backup.continuous.Timeline;
-import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;
 import java.io.IOException;

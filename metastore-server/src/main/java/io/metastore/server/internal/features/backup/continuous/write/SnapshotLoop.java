@@ -1,5 +1,9 @@
 package io.metastore.server.internal.features.backup.continuous.write;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.internal.concurrent.Backoff;
+import io.metastore.server.config.BackupConfig;
+import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.continuous.Chain;
 import io.metastore.server.internal.features.backup.continuous.FullSnapshot;
 import io.metastore.server.internal.features.backup.continuous.Increment;
@@ -7,10 +11,6 @@ import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
 import io.metastore.server.internal.features.backup.continuous.ReadAhead;
 import io.metastore.server.internal.features.backup.continuous.SnapshotCopy;
 import io.metastore.server.internal.features.backup.continuous.Span;
-import com.google.common.util.concurrent.Uninterruptibles;
-import io.metastore.internal.concurrent.Backoff;
-import io.metastore.server.config.BackupConfig;
-import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.backup.store.Activity;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.StoreUnavailableException;

@@ -1,11 +1,5 @@
 package io.metastore.server.internal.features.backup.continuous.write;
 
-import io.metastore.server.internal.features.backup.continuous.Chain;
-import io.metastore.server.internal.features.backup.continuous.Lineage;
-import io.metastore.server.internal.features.backup.continuous.LogRange;
-import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
-import io.metastore.server.internal.features.backup.continuous.Span;
-import io.metastore.server.internal.features.backup.continuous.Timeline;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -13,6 +7,12 @@ import com.google.common.primitives.Longs;
 import io.metastore.internal.concurrent.Backoff;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.internal.features.backup.Progress;
+import io.metastore.server.internal.features.backup.continuous.Chain;
+import io.metastore.server.internal.features.backup.continuous.Lineage;
+import io.metastore.server.internal.features.backup.continuous.LogRange;
+import io.metastore.server.internal.features.backup.continuous.MemberDirectory;
+import io.metastore.server.internal.features.backup.continuous.Span;
+import io.metastore.server.internal.features.backup.continuous.Timeline;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Marker;
 import java.io.IOException;

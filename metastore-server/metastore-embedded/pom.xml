@@ -57,6 +57,26 @@
   </dependencies>
   <build>
     <plugins>
+      <!-- Shares the server tests' proxy. A dependency on their jar would break builds that compile no tests. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/test/java</root>
+                <root>${project.basedir}/../src/test/java</root>
+              </compileSourceRoots>
+              <testIncludes>
+                <include>io/metastore/embedded/**/*.java</include>
+                <include>**/TcpProxy.java</include>
+              </testIncludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

@@ -8,8 +8,8 @@ import io.metastore.embedded.client.ClusterMember;
 import io.metastore.embedded.client.MemberStatus;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
-import io.metastore.embedded.client.Relay;
 import io.metastore.embedded.testing.Ports;
+import io.metastore.server.process.TcpProxy;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;
@@ -194,7 +194,7 @@ class JoinTest {
     @Test
     void slowPeerOfAnotherClusterIsNotMistakenForAStoppedOne() throws Exception {
         try (MetaStore a = first().start();
-                Relay slow = new Relay(a.peerEndpoints().get(0))) {
+                TcpProxy slow = new TcpProxy(a.peerEndpoints().get(0))) {
             slow.muteNext();
             Map<String, URI> longer = Map.of("a", URI.create("http://" + slow.endpoint()), "b", urlB);
             assertFails(

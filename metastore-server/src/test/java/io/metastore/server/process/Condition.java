@@ -58,10 +58,12 @@ public enum Condition {
     }
 
     /** The shape of every link, if the condition sets it. */
-    public Optional<SlowLink.Shape> link() {
+    public Optional<TcpProxy.Shape> link() {
         return switch (this) {
-            case RTT_100MS -> Optional.of(new SlowLink.Shape(Duration.ofMillis(40), Duration.ofMillis(20), 0));
-            case LINK_2MBIT -> Optional.of(new SlowLink.Shape(Duration.ZERO, Duration.ZERO, 2_000_000 / Byte.SIZE));
+            case RTT_100MS ->
+                Optional.of(new TcpProxy.Shape(Duration.ofMillis(40), Duration.ofMillis(20), 0, 64 << 10));
+            case LINK_2MBIT ->
+                Optional.of(new TcpProxy.Shape(Duration.ZERO, Duration.ZERO, 2_000_000 / Byte.SIZE, 64 << 10));
             default -> Optional.empty();
         };
     }

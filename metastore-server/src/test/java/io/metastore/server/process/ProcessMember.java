@@ -63,7 +63,7 @@ public final class ProcessMember implements AutoCloseable {
     /** With slow links, a proxy owns each advertised port, and the process listens on another one. */
     private final Map<Integer, Integer> listenPorts = new ConcurrentHashMap<>();
 
-    private final List<SlowLink> links = new ArrayList<>();
+    private final List<TcpProxy> links = new ArrayList<>();
 
     /** The data directory must not be shared. The process's output goes to a file next to it. */
     public ProcessMember(Program program, Path dataDir) {
@@ -328,7 +328,7 @@ public final class ProcessMember implements AutoCloseable {
 
     /** Closes the proxies, so that the ports of a member that is down refuse connections. */
     private void closeLinks() {
-        links.forEach(SlowLink::close);
+        links.forEach(TcpProxy::close);
         links.clear();
     }
 
@@ -398,7 +398,8 @@ public final class ProcessMember implements AutoCloseable {
             spawn(condition.applyTo(program));
             if (links.isEmpty() && condition.link().isPresent()) {
                 for (int port : List.of(clientPort, peerPort)) {
-                    links.add(new SlowLink(condition.link().get(), port, listenPort(port)));
+                    links.add(new TcpProxy(
+                            port, listenPort(port), condition.link().get()));
                 }
             }
             if (condition == Condition.CPU_QUOTA) {

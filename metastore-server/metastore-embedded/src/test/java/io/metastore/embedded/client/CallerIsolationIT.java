@@ -8,6 +8,7 @@ import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.recipes.LeaderLatch;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.embedded.testing.TestMember;
+import io.metastore.server.process.TcpProxy;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -245,7 +246,7 @@ class CallerIsolationIT {
     @Test
     void watchIsNotCurrentWhileItsEventsQueueOnASlowLink() throws Exception {
         try (TestCluster cluster = TestCluster.start(1);
-                Relay link = new Relay(cluster.leader().clientEndpoint());
+                TcpProxy link = new TcpProxy(cluster.leader().clientEndpoint());
                 RemoteClient client = MetaStore.connect(link.endpoint())) {
             BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
             Watch watch = client.watch("k", events::add);
@@ -256,7 +257,7 @@ class CallerIsolationIT {
             await(() -> !watch.isCurrent() || events.size() == 100);
             assertThat(events.size()).isLessThan(100);
 
-            link.limitTo(Double.POSITIVE_INFINITY);
+            link.limitTo(0);
             await(() -> watch.isCurrent() && events.size() == 100);
         }
     }

@@ -10,6 +10,7 @@ import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.recipes.PrefixCache;
 import io.metastore.embedded.testing.Ports;
 import io.metastore.embedded.testing.TestCluster;
+import io.metastore.server.process.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +42,7 @@ class ClientLoadIT {
     @Test
     void holdsWatchesLeasesAndALockThroughABurstAndAReconnect() throws Exception {
         try (MetaStore store = start();
-                Relay relay = new Relay(store.clientEndpoints().get(0));
+                TcpProxy relay = new TcpProxy(store.clientEndpoints().get(0));
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             AsyncMetaStoreClient async = client.async();
             AtomicIntegerArray events = new AtomicIntegerArray(10_000);
@@ -77,7 +78,7 @@ class ClientLoadIT {
     @Test
     void slowTransfersKeepTheConnectionAndTheLock() throws Exception {
         try (MetaStore store = start();
-                Relay link = new Relay(store.clientEndpoints().get(0), Duration.ZERO, 250_000);
+                TcpProxy link = new TcpProxy(store.clientEndpoints().get(0), Duration.ZERO, 250_000);
                 RemoteClient client = MetaStore.connect(link.endpoint())) {
             Lock lock = client.withLockTtl(Duration.ofSeconds(4)).lock("lock");
 
@@ -209,8 +210,7 @@ class ClientLoadIT {
     @Test
     void locksOvertakeABacklogOfWrites() throws Exception {
         try (MetaStore store = start("--max-concurrent-streams=8");
-                Relay link =
-                        new Relay(store.clientEndpoints().get(0), Duration.ofMillis(20), Double.POSITIVE_INFINITY);
+                TcpProxy link = new TcpProxy(store.clientEndpoints().get(0), Duration.ofMillis(20), 0);
                 RemoteClient client = MetaStore.connect(link.endpoint())) {
             client.get("k");
             IntStream.range(0, 5000).forEach(i -> client.async().put("k", ""));

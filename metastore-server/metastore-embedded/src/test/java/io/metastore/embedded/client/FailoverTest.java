@@ -13,6 +13,7 @@ import io.metastore.embedded.testing.MetaStoreTest;
 import io.metastore.embedded.testing.Ports;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.embedded.testing.TestMember;
+import io.metastore.server.process.TcpProxy;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -62,7 +63,7 @@ class FailoverTest {
     @Test
     @MetaStoreTest
     void failsOverFromASilentConnectionAndRetriesOnlyTheRead(URI endpoint) throws Exception {
-        try (Relay relay = new Relay(endpoint);
+        try (TcpProxy relay = new TcpProxy(endpoint);
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             client.watch("k", events::add);
             relay.mute();
@@ -142,7 +143,7 @@ class FailoverTest {
     @MetaStoreTest
     void watchFailsAndCacheReloadsWhenTheRevisionDecreases(URI endpoint) throws Exception {
         try (TestCluster restored = TestCluster.start(1);
-                Relay relay = new Relay(endpoint);
+                TcpProxy relay = new TcpProxy(endpoint);
                 RemoteClient client = MetaStore.connect(relay.endpoint());
                 PrefixCache cache = PrefixCache.start(client, "")) {
             restored.client().put("old", "");
@@ -163,7 +164,7 @@ class FailoverTest {
     @Test
     @MetaStoreTest
     void lockRepeatsItsInterruptedFirstRequest(URI endpoint) throws Exception {
-        try (Relay relay = new Relay(endpoint);
+        try (TcpProxy relay = new TcpProxy(endpoint);
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             client.get("connected");
             relay.mute();
@@ -179,7 +180,7 @@ class FailoverTest {
     @Test
     @MetaStoreTest
     void grantWhoseResponseWasLostCreatesOneLease(URI endpoint) throws Exception {
-        try (Relay relay = new Relay(endpoint);
+        try (TcpProxy relay = new TcpProxy(endpoint);
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             client.get("connected");
             relay.mute();
@@ -201,7 +202,7 @@ class FailoverTest {
     @Test
     @MetaStoreTest
     void releaseThatTimedOutIsRepeatedAfterTheOutage(TestCluster cluster, URI endpoint) throws Exception {
-        try (Relay relay = new Relay(endpoint);
+        try (TcpProxy relay = new TcpProxy(endpoint);
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             Lock lock = client.withTimeout(Duration.ofSeconds(5))
                     .withLockTtl(Duration.ofHours(1))

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.internal.setup.TempDirectory;
 import io.metastore.embedded.testing.Ports;
+import io.metastore.server.process.TcpProxy;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -66,9 +67,9 @@ enum Link {
 
     private String open(URI member, Deque<AutoCloseable> resources) throws IOException {
         if (this == RTT_100MS || this == LINK_2MBIT) {
-            Relay relay = this == RTT_100MS
-                    ? new Relay(member, Duration.ofMillis(50), Double.POSITIVE_INFINITY)
-                    : new Relay(member, Duration.ZERO, 250_000);
+            TcpProxy relay = this == RTT_100MS
+                    ? new TcpProxy(member, Duration.ofMillis(50), 0)
+                    : new TcpProxy(member, Duration.ZERO, 250_000);
             resources.push(relay);
             return relay.endpoint();
         }

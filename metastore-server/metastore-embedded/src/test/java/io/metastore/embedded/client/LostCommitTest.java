@@ -9,9 +9,8 @@ import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.recipes.Counter;
 import io.metastore.embedded.testing.Ports;
 import io.metastore.embedded.testing.TestCluster;
+import io.metastore.server.process.TcpProxy;
 import java.net.URI;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LostCommitTest {
     private final TestCluster cluster = TestCluster.builder().start();
     private final URI endpoint = cluster.clientEndpoints().get(0);
-    private final Relay relay = new Relay(endpoint);
+    private final TcpProxy relay = new TcpProxy(endpoint);
     private final RemoteClient client = MetaStore.connect(relay.endpoint());
     private final AtomicInteger runs = new AtomicInteger();
 
@@ -79,15 +78,17 @@ class LostCommitTest {
     /** The write reads nothing, so only its marker can stop the late request. */
     @Test
     void lateCommitIsNotAppliedAfterItsRepetition() throws Exception {
-        List<CompletableFuture<Void>> held = new ArrayList<>();
         client.transact(tx -> {
             tx.put("blind", "v");
-            return runs.incrementAndGet() > 1 || held.add(relay.holdRequests());
+            if (runs.incrementAndGet() == 1) {
+                relay.holdRequests(_ -> true);
+            }
+            return true;
         });
         assertThat(runs).hasValue(2);
         int transactions = transactionsHandled();
 
-        held.get(0).complete(null);
+        relay.releaseRequests();
         await(() -> transactionsHandled() > transactions);
 
         assertThat(cluster.client().get("blind").orElseThrow().version()).isEqualTo(1);
@@ -100,7 +101,7 @@ class LostCommitTest {
     @Test
     void identicalWriteOfAnotherClientIsNotTakenForItsOwn() {
         long value = increment(() -> {
-            relay.holdRequests();
+            relay.holdRequests(_ -> true);
             cluster.client().put("n", "2");
         });
 

@@ -3,6 +3,7 @@ package io.metastore.embedded.client;
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.internal.setup.TempDirectory;
 import io.metastore.embedded.testing.Ports;
+import io.metastore.server.process.TcpProxy;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -52,9 +53,9 @@ final class ModelCluster implements AutoCloseable {
 
     final class Member {
         final URI url = Ports.freeUrl();
-        final Relay clientLink = new Relay(url);
+        final TcpProxy clientLink = new TcpProxy(url);
         private final URI peerUrl = Ports.freeUrl();
-        private final Relay peerLink = new Relay(peerUrl, Duration.ofMillis(5), Double.POSITIVE_INFINITY);
+        private final TcpProxy peerLink = new TcpProxy(peerUrl, Duration.ofMillis(5), 0);
         private final String name;
         private volatile Runnable stop = () -> {};
 

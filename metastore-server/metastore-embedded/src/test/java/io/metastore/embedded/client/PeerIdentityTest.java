@@ -19,6 +19,7 @@ import io.metastore.embedded.testing.MetaStoreTest;
 import io.metastore.embedded.testing.Ports;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.embedded.testing.TestMember;
+import io.metastore.server.process.TcpProxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -65,7 +66,7 @@ class PeerIdentityTest {
     void replacedClusterWithAHigherRevisionFailsWatchesAndReloadsCaches() throws Exception {
         try (MetaStore old = start();
                 MetaStore other = start();
-                Relay relay = new Relay(urlOf(old));
+                TcpProxy relay = new TcpProxy(urlOf(old));
                 RemoteClient client = MetaStore.connect(relay.endpoint());
                 PrefixCache cache = PrefixCache.start(client, "")) {
             IntStream.range(0, 10).forEach(i -> other.client().put("new" + i, ""));
@@ -93,7 +94,7 @@ class PeerIdentityTest {
                         .peerSecret("s".repeat(32))
                         .cluster("a", peers)
                         .start();
-                Relay relay = new Relay(urlOf(old));
+                TcpProxy relay = new TcpProxy(urlOf(old));
                 RemoteClient client = MetaStore.connect(relay.endpoint());
                 PrefixCache cache = PrefixCache.start(client, "")) {
             client.put("old", "");
@@ -122,7 +123,7 @@ class PeerIdentityTest {
     void promotedStandbyKeepsWatchesAndLocks() throws Exception {
         try (MetaStore source = start();
                 MetaStore standby = start("--standby-of=" + urlOf(source));
-                Relay relay = new Relay(urlOf(source));
+                TcpProxy relay = new TcpProxy(urlOf(source));
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             client.watch("k", events::add);
             Lock lock = client.withLockTtl(Duration.ofMinutes(1)).lock("lock");
@@ -202,9 +203,9 @@ class PeerIdentityTest {
     @Test
     void failsOverToAnAdvertisedUrlOnlyWithinItsCluster() throws Exception {
         try (MetaStore stranger = start();
-                Relay advertised = new Relay(urlOf(stranger));
+                TcpProxy advertised = new TcpProxy(urlOf(stranger));
                 MetaStore store = start("--advertise-client-urls=http://" + advertised.endpoint());
-                Relay seed = new Relay(urlOf(store));
+                TcpProxy seed = new TcpProxy(urlOf(store));
                 RemoteClient client = MetaStore.remote(seed.endpoint())
                         .refreshEndpoints(Duration.ofMillis(20))
                         .connect()) {
@@ -213,7 +214,7 @@ class PeerIdentityTest {
 
             seed.close();
 
-            await(() -> advertised.connections() > 1);
+            await(() -> advertised.accepted() > 1);
             assertThatThrownBy(() -> client.withTimeout(Duration.ofMillis(100)).get("k"))
                     .hasMessageContaining("another cluster");
             advertised.redirect(urlOf(store));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.embedded.Checks;
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.testing.MetaStoreTest;
+import io.metastore.server.process.TcpProxy;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -48,7 +49,7 @@ class StoppingEtcdTest {
     @Test
     @MetaStoreTest
     void readIsRepeatedAndWriteIsNot(URI restarted) throws Exception {
-        try (Relay relay = new Relay(serve(Set.of(PUT, TXN)::contains, new DefaultHttp2Headers().status("200")));
+        try (TcpProxy relay = new TcpProxy(serve(Set.of(PUT, TXN)::contains, new DefaultHttp2Headers().status("200")));
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             assertThatThrownBy(() -> client.put("k", "v")).isInstanceOf(OutcomeUnknownException.class);
             assertThat(requests).containsOnlyOnce(PUT);
@@ -65,7 +66,7 @@ class StoppingEtcdTest {
     @Test
     @MetaStoreTest
     void callsWaitIfTheFirstProbeGetsTheEmptyResponse(URI restarted) throws Exception {
-        try (Relay relay = new Relay(serve(path -> true, new DefaultHttp2Headers().status("200")));
+        try (TcpProxy relay = new TcpProxy(serve(path -> true, new DefaultHttp2Headers().status("200")));
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             Checks.await(() -> client.connectionState() == ConnectionState.DISCONNECTED);
             CompletableFuture<Long> write = client.async().put("k", "v");

@@ -10,7 +10,7 @@ import io.metastore.server.process.Condition;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
-import io.metastore.server.process.SlowLink;
+import io.metastore.server.process.TcpProxy;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;
 import java.io.IOException;
@@ -99,11 +99,11 @@ class BackupMistakesIT {
     }
 
     private int s3Port(Closer closer) throws IOException {
-        Optional<SlowLink.Shape> shape = condition.link();
+        Optional<TcpProxy.Shape> shape = condition.link();
         if (shape.isEmpty()) {
             return s3.port();
         }
-        SlowLink link = new SlowLink(shape.get(), 0, s3.port());
+        TcpProxy link = new TcpProxy(0, s3.port(), shape.get());
         closer.register(link::close);
         return link.port();
     }

@@ -2,6 +2,7 @@ package io.metastore.server.internal.replication.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
@@ -47,14 +48,21 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.TcpProxy;
+import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -192,17 +200,36 @@ class LocalClusterTest {
     /** A slow network has megabytes of entries in flight. Heartbeats and reads queued after them would time out. */
     @Test
     void leadershipAndReadsSurviveACongestedNetwork() throws Exception {
-        try (NarrowLinks links = new NarrowLinks()) {
-            cluster = new LocalCluster(directory, 3, Map.of(Flag.ELECTION_TIMEOUT, "1000"), links::before);
+        // Once narrow, each connection forwards 256 KiB more to the dialed member, and holds back the rest.
+        AtomicBoolean narrow = new AtomicBoolean();
+        AtomicInteger full = new AtomicInteger();
+        TcpProxy.Filters congested = _ -> {
+            AtomicInteger passed = new AtomicInteger();
+            return chunk -> {
+                if (narrow.get() && passed.addAndGet(chunk.length) > 256 << 10) {
+                    full.incrementAndGet();
+                    return Eventually.holds(LocalCluster.BOUND.multipliedBy(2), () -> !narrow.get());
+                }
+                return true;
+            };
+        };
+        Queue<TcpProxy> proxies = new ConcurrentLinkedQueue<>();
+        try {
+            cluster = new LocalCluster(directory, 3, Map.of(Flag.ELECTION_TIMEOUT, "1000"), url -> {
+                int port = FreePorts.next();
+                proxies.add(assertDoesNotThrow(
+                        () -> new TcpProxy(new ServerSocket(), URI.create(url).getPort(), port, congested)));
+                return "http://127.0.0.1:" + port;
+            });
             LocalMember leader = cluster.awaitLeader();
             LocalMember follower = cluster.awaitFollower();
             follower.put("before");
             long term = leader.status().getRaftTerm();
 
-            links.narrow();
+            narrow.set(true);
             List<ListenableFuture<PutResponse>> puts = List.of(putMib(leader), putMib(follower));
             // Three connections block: from the leader to both followers, and from one follower to the leader.
-            Eventually.await(LocalCluster.BOUND, () -> "the links are congested with entries", () -> links.full() == 3);
+            Eventually.await(LocalCluster.BOUND, () -> "the links are congested with entries", () -> full.get() == 3);
 
             // The read completes once a majority has received a heartbeat.
             assertThat(leader.has("before")).isTrue();
@@ -210,10 +237,12 @@ class LocalClusterTest {
             assertThat(leader.status().getRaftTerm()).as("term").isEqualTo(term);
             assertThat(puts).noneMatch(ListenableFuture::isDone);
 
-            links.widen();
+            narrow.set(false);
             for (ListenableFuture<PutResponse> put : puts) {
                 var unused = put.get(20, TimeUnit.SECONDS);
             }
+        } finally {
+            proxies.forEach(TcpProxy::close);
         }
     }
 

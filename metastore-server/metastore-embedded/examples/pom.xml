@@ -9,6 +9,7 @@
   <modules>
     <module>scheduler</module>
     <module>quick-start</module>
+    <module>tutorial</module>
     <module>spring-boot</module>
     <module>spring-boot-client</module>
     <module>leader-election</module>
@@ -48,6 +49,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-dependency-plugin</artifactId>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>

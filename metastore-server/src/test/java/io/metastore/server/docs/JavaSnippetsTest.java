@@ -63,6 +63,7 @@ class JavaSnippetsTest {
                 .replaceAll("\\s", "");
         assertThat(Stream.of(
                                 "README.md",
+                                "docs/start/java-tutorial.md",
                                 "docs/java/embedding.md",
                                 "docs/java/embedded-cluster.md",
                                 "docs/java/transactions.md",

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class LinksTest {
     private static final Path INDEX = Repository.ROOT.resolve("docs/README.md");
+    private static final Path INTERNALS = Repository.ROOT.resolve("docs/internals");
 
     @Test
     void linksAndAnchorsResolve() {
@@ -64,11 +65,21 @@ class LinksTest {
     }
 
     @Test
-    void indexLinksEveryPageOrItsDirectory() {
+    void indexLinksEveryUsersPageOrItsDirectory() {
         List<Path> linked = linkedFiles(INDEX);
 
+        assertThat(linked).noneMatch(file -> file.startsWith(INTERNALS));
         assertThat(Repository.files("docs", ".md"))
-                .filteredOn(file -> !file.equals(INDEX))
+                .filteredOn(file -> !file.equals(INDEX) && !file.startsWith(INTERNALS))
+                .allMatch(file -> linked.contains(file) || linked.contains(file.getParent()));
+    }
+
+    @Test
+    void contributingLinksEveryInternalPageOrItsDirectory() {
+        List<Path> linked = linkedFiles(Repository.ROOT.resolve("docs/CONTRIBUTING.md"));
+
+        assertThat(Repository.files("docs/internals", ".md"))
+                .isNotEmpty()
                 .allMatch(file -> linked.contains(file) || linked.contains(file.getParent()));
     }
 

@@ -48,12 +48,7 @@
               <include>io.metastore.server.data.StartException</include>
               <include>io.metastore.server.data.StartException$Kind</include>
             </includes>
-            <!-- Each exclusion needs an upgrade step in docs/CHANGELOG.md. Delete them after a release. -->
-            <excludes>
-              <exclude>io.metastore.embedded.MetaStore$Builder#allowPlaintextPeers()</exclude>
-              <!-- It has lost the component allowPlaintextPeers. -->
-              <exclude>io.metastore.spring.MetaStoreProperties</exclude>
-            </excludes>
+            <!-- An intended break needs an exclusion here, and an upgrade step in docs/CHANGELOG.md. -->
             <!-- The manual tells applications not to implement the client's interfaces. -->
             <overrideCompatibilityChangeParameters>
               <overrideCompatibilityChangeParameter>

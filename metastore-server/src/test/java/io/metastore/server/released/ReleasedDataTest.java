@@ -54,7 +54,9 @@ class ReleasedDataTest {
         "29b517be, ROCKSDB",
         "29b517be, MEMORY",
         "7962b72e, ROCKSDB",
-        "7962b72e, MEMORY"
+        "7962b72e, MEMORY",
+        "e43afdd2, ROCKSDB",
+        "e43afdd2, MEMORY"
     })
     void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
         unpack(sample, directory);
@@ -88,7 +90,9 @@ class ReleasedDataTest {
         "29b517be, ROCKSDB",
         "29b517be, MEMORY",
         "7962b72e, ROCKSDB",
-        "7962b72e, MEMORY"
+        "7962b72e, MEMORY",
+        "e43afdd2, ROCKSDB",
+        "e43afdd2, MEMORY"
     })
     void standbyOpensWithAllItsDataAndStaysReadOnly(String sample, StorageEngine engine) throws Exception {
         unpack(sample, directory);
@@ -115,7 +119,8 @@ class ReleasedDataTest {
         "b9518803, b9518803-backup, ROCKSDB",
         "c54203ad, c54203ad-backup, ROCKSDB",
         "29b517be, 29b517be-backup, ROCKSDB",
-        "7962b72e, 7962b72e-backup, ROCKSDB"
+        "7962b72e, 7962b72e-backup, ROCKSDB",
+        "e43afdd2, e43afdd2-backup, ROCKSDB"
     })
     void backupVerifiesAndRestores(String sample, String restored, StorageEngine engine) throws Exception {
         unpack(sample, directory);

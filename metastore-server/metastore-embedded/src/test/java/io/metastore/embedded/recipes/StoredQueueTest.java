@@ -7,10 +7,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Tag;
@@ -68,6 +74,40 @@ class StoredQueueTest {
                 assertThat(letter.value()).isEqualTo("dead");
                 assertThat(String.valueOf(letter.error())).contains("no such address");
             }
+        }
+    }
+
+    /** The directory has two dead letters of the job 42, and a task that has run once and is next due in the year 2200. */
+    @Test
+    void lettersOfOneJobAndComputedScheduleOpenWhole() throws Exception {
+        unpack("e43afdd2");
+        ZonedDateTime due = ZonedDateTime.of(2200, 1, 1, 0, 0, 0, 0, ZoneOffset.UTC);
+        try (MetaStore store =
+                        MetaStore.inMemory(directory.resolve("queue.etcd")).start();
+                WorkQueue queue = WorkQueue.on(store.client(), "pay/")) {
+            CompletableFuture<ZonedDateTime> lastRun = new CompletableFuture<>();
+            AtomicInteger runs = new AtomicInteger();
+            UnaryOperator<ZonedDateTime> next = last -> {
+                if (last.isBefore(ZonedDateTime.parse("2027-01-09T15:00Z"))) {
+                    lastRun.complete(last);
+                }
+                return due;
+            };
+            try (var _ = PeriodicTask.start(store.client(), "report", ZoneOffset.UTC, next, runs::incrementAndGet)) {
+                assertThat(lastRun.get(60, TimeUnit.SECONDS)).isAfter("2027-01-09T14:00Z");
+            }
+            assertThat(runs).hasValue(0);
+
+            List<String> replayed = new ArrayList<>();
+            for (DeadLetter letter : queue.listDeadLetters().toList()) {
+                assertThat(letter.error()).contains("declined");
+                assertThat(queue.replay(letter.id())).isTrue();
+                try (Claim job = queue.poll(Duration.ofSeconds(60)).orElseThrow()) {
+                    replayed.add(job.value());
+                    assertThat(job.complete()).isTrue();
+                }
+            }
+            assertThat(replayed).containsExactlyInAnyOrder("first", "second");
         }
     }
 

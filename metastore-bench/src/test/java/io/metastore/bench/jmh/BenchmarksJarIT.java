@@ -31,6 +31,14 @@ class BenchmarksJarIT {
                 .isBetween(16.0, 1024.0);
     }
 
+    /** The put runs second, in the warm JVM. The warm-up is short, so the measured deletes need many new keys. */
+    @Test
+    void costOfADeleteExcludesThePutOfItsKey() throws Exception {
+        String output = jar("KvBenchmark.(put|delete)$ -f 0 -wi 2 -w 200ms -r 2s -prof " + Cost.class.getName());
+
+        assertThat(score(output, "delete:" + Cost.BYTES)).isLessThan(1.5 * score(output, "put:" + Cost.BYTES));
+    }
+
     @Test
     void otherEnginesAndTransportsAreParameters() throws Exception {
         assertThat(jar("KvBenchmark.txn StoreBenchmark -f 0 -wi 0 -r 20ms -p engine=memory -p transport=inprocess"))

@@ -21,14 +21,12 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the documented flags, subcommands and HTTP routes listed in {@code released/interfaces.txt}. */
 @Timeout(120)
-@Tag("long")
 class ReleasedInterfacesTest {
     @Test
     void everyReleasedFlagIsDefined() throws IOException {

@@ -33,13 +33,16 @@ jobs:
           fetch-depth: 0 # upgrade tests build earlier releases
           persist-credentials: false
       - uses: ./.github/actions/tools
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         if: matrix.lane == 'packages'
         with:
           node-version: 26
       - name: Install what .ci/run can install only as root
         if: matrix.lane != 'load'
         run: sudo apt-get update && sudo apt-get install -y haproxy strace
+      - name: Allow the user namespaces of Chromium's sandbox and of the packages' tests
+        if: matrix.lane == 'packages'
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run "$LANE"
       - name: Run the runbook, which .ci/run skips without root
         if: matrix.lane == 'packages'
@@ -57,7 +60,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -134,7 +137,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -154,6 +157,6 @@ jobs:
       - uses: ./.github/actions/tools
       - run: sudo apt-get update && sudo apt-get install -y bubblewrap buildah debian-archive-keyring docker-registry mmdebstrap skopeo
       - run: .ci/install-etcd target/etcd
-      - run: sudo env "PATH=$PATH" GROUP_ID=io.github.example metastore-server/packaging/release "${TAG#v}"
-      - run: sudo env "PATH=$PATH" METASTORE_ETCD_BIN=target/etcd .ci/release "${TAG#v}"
-      - run: sudo env "PATH=$PATH" .ci/publish "${TAG#v}"
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" GROUP_ID=io.github.example metastore-server/packaging/release "${TAG#v}"
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" METASTORE_ETCD_BIN=target/etcd .ci/release "${TAG#v}"
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/publish "${TAG#v}"

@@ -3,7 +3,7 @@ description: JDK 25, Maven, Go for etcd, Python for test scripts, and micromamba
 runs:
   using: composite
   steps:
-    - uses: actions/setup-java@v5
+    - uses: actions/setup-java@v6
       with:
         distribution: temurin
         java-version: 25
@@ -12,7 +12,7 @@ runs:
       shell: bash
       run: |
         ./mvnw -B --version | sed -n 's|^Maven home: \(.*\)|\1/bin|p' >>"$GITHUB_PATH"
-    - uses: actions/setup-go@v6
+    - uses: actions/setup-go@v7
       with:
         go-version-file: .ci/etcd/go.mod
         cache-dependency-path: .ci/etcd/go.sum

@@ -80,10 +80,12 @@
     <!-- Integration tests of the default build. The integration profile runs the others. -->
     <test.smoke>JetcdContractIT, ShadedJarIT</test.smoke>
     <!-- Long integration tests of the server, which run only in the nightly profile. -->
-    <test.nightly>BackupMistakesIT, CertificateMatrixIT, CopiesIT, LargeRevisionBackupIT, RandomDamageIT, SlowWatcherIT, TrainingIT</test.nightly>
+    <test.nightly>BackupMistakesIT, RandomDamageIT, SlowWatcherIT, TrainingIT</test.nightly>
     <test.itIncludes>${test.smoke}</test.itIncludes>
     <!-- Prints only totals and failures. Stack traces and the output of tests go to target/*-reports. -->
     <test.quiet>true</test.quiet>
+    <!-- Names Failsafe's summary, so that a run counts no failures of another that uses the same build. -->
+    <test.run>failsafe</test.run>
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
     <!-- Tests with this tag take minutes and run only on request. -->
     <test.excludedGroups>slow</test.excludedGroups>
@@ -507,6 +509,7 @@
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <argLine>@{argLine} -Xmx${test.itHeap} ${test.jvm} -Dmetastore.java.opts=${test.compiler}</argLine>
             <forkedProcessTimeoutInSeconds>${test.itSeconds}</forkedProcessTimeoutInSeconds>
+            <summaryFile>${project.build.directory}/failsafe-reports/${test.run}-summary.xml</summaryFile>
             <includes>
               <include>${test.itIncludes}</include>
             </includes>
@@ -515,15 +518,15 @@
               <disable>${test.quiet}</disable>
             </statelessTestsetInfoReporter>
             <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
-            <!-- The classes often wait for processes. Those that measure latency or memory are @Isolated. -->
+            <!-- The classes often wait for processes. Those that need a quiet machine are @Isolated, and have the tag quiet. -->
             <properties>
               <configurationParameters>
                 junit.jupiter.execution.parallel.enabled = true
                 junit.jupiter.execution.parallel.mode.default = same_thread
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent
                 junit.jupiter.execution.parallel.config.strategy = fixed
-                junit.jupiter.execution.parallel.config.fixed.parallelism = 3
-                junit.jupiter.execution.parallel.config.fixed.max-pool-size = 3
+                junit.jupiter.execution.parallel.config.fixed.parallelism = 4
+                junit.jupiter.execution.parallel.config.fixed.max-pool-size = 4
               </configurationParameters>
             </properties>
           </configuration>

@@ -11,26 +11,51 @@ else
 fi
 trap 'rm -rf "$scratch"' EXIT
 
-# Usage: stage NAME COMMAND... Records a failure for summarize, so that later stages still run.
-stage() {
-  local start=$SECONDS result=passed
-  echo "== $1"
-  "${@:2}" || result=FAILED
-  printf '== %-20s %s in %4d s, from %4d s\n' "$1" "$result" $((SECONDS - start)) "$start" | tee -a "$scratch/stages"
+selected() { [[ "${selection:?} " == *" $1 "* ]]; }
+
+# Usage: run STAGE... Runs those that are selected, one after the other. Records a failure for summarize, so that later stages still run.
+run() {
+  local stage
+  for stage; do
+    # In a subshell, time counts only the processes of this stage.
+    if selected "$stage"; then (timed_stage); fi
+  done
 }
 
-# Prints a background command's output in one piece, when it completes.
+timed_stage() {
+  local start=$SECONDS result=passed user system TIMEFORMAT='%0U %0S'
+  echo "== $stage"
+  { time "stage_$stage" 2>&1 || result=FAILED; } 2>"$scratch/$stage.time"
+  read -r user system < <(tail -n 1 "$scratch/$stage.time")
+  printf '== %-18s %s in %4d s with %4d s of CPU, from %4d s\n' "$stage" "$result" $((SECONDS - start)) $((user + system)) "$start" |
+    tee -a "$scratch/stages"
+}
+
+# Like run, for the background: prints the output of each stage in one piece, when it completes.
 buffered() {
-  local log=$scratch/$BASHPID.log
-  "$@" >"$log" 2>&1
-  cat "$log"
+  local name
+  for name; do
+    run "$name" >"$scratch/$name.log" 2>&1
+    cat "$scratch/$name.log"
+  done
 }
 
-# Gives a background command only spare CPU time, so any timeout must outlast the stages beside it.
+# Gives background stages only spare CPU time, so any timeout must outlast the stages beside them.
 when_idle() {
   renice -n 19 -p "$BASHPID" >/dev/null || true
   buffered "$@"
 }
+
+# Usage: pool JOB... A job is a list of stages. Runs one job more than there are cores, because each also waits.
+pool() (
+  local job stages
+  for job; do
+    while [ "$(jobs -pr | wc -l)" -gt "$(getconf _NPROCESSORS_ONLN)" ]; do wait -n; done
+    read -ra stages <<<"$job"
+    buffered "${stages[@]}" &
+  done
+  wait
+)
 
 # Tests write their stack traces, logs and seeds to files, which a CI machine may not keep.
 print_failures() {
@@ -51,17 +76,24 @@ list_failures() {
     {metastore-*,metastore-server/metastore-*}/target/*-reports/TEST-*.xml | cut -c1-300 || true
 }
 
-# Fails if a stage or a test failed, or if no test ran.
+list_slowest_classes() {
+  echo '== the slowest test classes'
+  { grep -hso '<testsuite .*' {metastore-*,metastore-server/metastore-*}/target/*-reports/TEST-*.xml || true; } |
+    sed -nE 's/.* name="([^"]*\.)?([^".]*)" time="([0-9]+).*/\3 \2/p' | sort -rn | awk 'NR <= 20 { printf "%6d s %s\n", $1, $2 }'
+}
+
+# Usage: summarize LEAST. Fails if a stage or a test failed, or if fewer than LEAST tests ran.
 summarize() {
   print_failures
+  list_slowest_classes
   list_failures
   cat "$scratch/stages"
-  echo "== total $SECONDS s"
+  echo "== total $SECONDS s with $(awk '{ cpu += $8 } END { print cpu }' "$scratch/stages") s of CPU, seed $SEED"
   # Counts test cases, because the header of a report omits nested classes and properties.
   # A lane may have no report in one of the two places.
-  { cat {metastore-*,metastore-server/metastore-*}/target/*-reports/TEST-*.xml 2>/dev/null || true; } | tr '\n' ' ' | grep -oE '<testcase [^>]*> *(<(failure|error|skipped))?' | awk '
+  { cat {metastore-*,metastore-server/metastore-*}/target/*-reports/TEST-*.xml 2>/dev/null || true; } | tr '\n' ' ' | grep -oE '<testcase [^>]*> *(<(failure|error|skipped))?' | awk -v least="$1" '
     /<(failure|error)$| failure="/ { failed++ }
     /<skipped$/ { skipped++ }
-    END { printf "%d passed, %d failed, %d skipped\n", NR - failed - skipped, failed, skipped; exit (failed > 0 || NR == skipped + 0) }
+    END { printf "%d passed, %d failed, %d skipped\n", NR - failed - skipped, failed, skipped; exit (failed > 0 || NR - skipped < least) }
   ' && ! grep -q FAILED "$scratch/stages"
 }

@@ -21,12 +21,14 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One client at the limits of a member with the default budget of 256 MiB, of a link, and of its own listeners. */
+@Tag("quiet")
 @Isolated("leases expire on a starved machine")
 class ClientLoadIT {
     private static MetaStore start(String... flags) {
